@@ -291,19 +291,19 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 		conversationID = s.CreateGroup(ann)
 		s.startLive(ann, conversationID)
 	}
-	refuses(ann, s.CreateGroup(ann), "you can share a live location in at most 10 conversations at a time")
+	refuses(ann, s.CreateGroup(ann), "you can share your live location in at most 10 chats at once; stop sharing in one first")
 	for i := range 199 {
 		if s.joinAll(conversationID, fmt.Sprint("guest", i)); i < 19 {
 			s.startLive(caller(1, fmt.Sprint("guest", i)), conversationID)
 		}
 	}
-	refuses(caller(1, "guest19"), conversationID, "at most 20 people can share a live location in one conversation")
+	refuses(caller(1, "guest19"), conversationID, "at most 20 members of a chat can share their live location at once")
 	s.SetLimit("step_reads", 2000)                                                               // The least that a policy may have.
 	if got := len(s.startLive(ann, conversationID).moveNorth(0)[0].Audience.Users); got != 200 { // Hers takes the place of her own.
 		t.Errorf("a point goes to %d members, want 200", got)
 	}
 	s.joinAll(conversationID, "another")
-	refuses(ann, conversationID, "this group has too many members for a live location")
+	refuses(ann, conversationID, "this group is too large for live location sharing")
 }
 
 // Otherwise their apps would take it for ended, and offer no way to stop it.

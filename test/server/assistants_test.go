@@ -261,10 +261,10 @@ func TestAssistants_RetryOnlyTransientFailures(t *testing.T) {
 		times, requests int
 		ending, text    string
 	}{
-		"401":                {status(401), 9, 1, "FAILED", "has not answered"},
+		"401":                {status(401), 9, 1, "FAILED", "did not respond"},
 		"429 once":           {status(429), 1, 2, "COMPLETE", "fine"},
-		"500 for ever":       {status(500), 9, 3, "FAILED", "has not answered"},
-		"a page":             {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>secret of the provider") }, 9, 1, "FAILED", "has not answered"},
+		"500 for ever":       {status(500), 9, 3, "FAILED", "did not respond"},
+		"a page":             {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>secret of the provider") }, 9, 1, "FAILED", "did not respond"},
 		"a crash":            {stream, 1, 2, "COMPLETE", "!first try"},
 		"a crash every time": {stream, 9, 3, "FAILED", "first try"},
 	} {

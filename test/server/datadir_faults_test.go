@@ -57,7 +57,7 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "The server has lost this file.") {
 		t.Errorf("the copy says %s", pages["files/1.html"])
 	}
-	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "has lost this file")
+	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "missing or damaged on the server")
 	if ready := s.readiness(t); !strings.Contains(ready, filepath.Base(object)) {
 		t.Errorf("/readyz says %s", ready)
 	}

@@ -192,7 +192,7 @@ func TestDownloads_DuplicatesShareAndRepairOneObject(t *testing.T) {
 	ann, bob := s.clientFor(t, "ann"), s.clientFor(t, "bob")
 	hers := ann.upload(file, "")
 	must(t, os.Truncate(filesIn(s.Config.FilesDir())[0], 10))
-	ann.request("GET", "/v1/files/"+hers, nil).Want(t, 500, "has lost this file")
+	ann.request("GET", "/v1/files/"+hers, nil).Want(t, 500, "missing or damaged on the server")
 	s.wantFileProblem(t, "object_lost")
 
 	must(t, os.WriteFile(filesIn(s.Config.FilesDir())[0], randomBytes(len(file)), 0o600))
@@ -235,14 +235,14 @@ func TestDownloads_WaitForScanner(t *testing.T) {
 	send := func(file string) attachment { return ann.sendFile(club, "file", ann.upload([]byte(file), "")) }
 	difficult, good, bad := send("difficult"), send("harmless"), send("a virus")
 	servertest.Eventually(t, "the scanner fails", func() bool { return s.metric(t, "kith_files_problems_total", "scanner_down") > 0 })
-	bob.request("GET", good.path(), nil).Want(t, 409, "being checked")
+	bob.request("GET", good.path(), nil).Want(t, 409, "being scanned")
 
 	decided.Store(true) // The first file holds up no other.
 	servertest.Eventually(t, "the scanner answers", func() bool {
 		return bob.request("GET", bad.path(), nil).StatusCode != 409 && bob.request("GET", good.path(), nil).StatusCode != 409
 	})
-	bob.request("GET", difficult.path(), nil).Want(t, 409, "being checked")
-	bob.request("GET", bad.path(), nil).Want(t, 403, "not allowed here")
+	bob.request("GET", difficult.path(), nil).Want(t, 409, "being scanned")
+	bob.request("GET", bad.path(), nil).Want(t, 403, "file was blocked")
 	bob.wantFile(good.path(), []byte("harmless"))
 	s.wantFileProblem(t, "scan_refused")
 	s.awaitFileCount(t, 2)

@@ -107,7 +107,7 @@ func TestUploads_Resume(t *testing.T) {
 	if offset < 256<<10 || offset > 300<<10 {
 		t.Fatalf("the offset is %d, want what has arrived", offset)
 	}
-	ann.patch(ref, offset+1, file[offset+1:offset+9]).Want(t, 409, "goes on at")
+	ann.patch(ref, offset+1, file[offset+1:offset+9]).Want(t, 409, "resume at offset")
 	ann.patch(ref, offset, file[offset:500<<10]).Want(t, 204, "")
 
 	// After a power cut, the file may have anything behind what was acknowledged.
@@ -118,8 +118,8 @@ func TestUploads_Resume(t *testing.T) {
 	if offset = ann.offset(ref); offset != 500<<10 {
 		t.Fatalf("after a restart the offset is %d, want %d", offset, 500<<10)
 	}
-	ann.request("GET", "/v1/files/"+ref, nil).Want(t, 409, "not complete")
-	s.clientFor(t, "bob").patch(ref, offset, file[offset:offset+9]).Want(t, 404, "no such file")
+	ann.request("GET", "/v1/files/"+ref, nil).Want(t, 409, "not finished uploading")
+	s.clientFor(t, "bob").patch(ref, offset, file[offset:offset+9]).Want(t, 404, "the file does not exist")
 	ann.patch(ref, offset, file[offset:]).Want(t, 204, "")
 	ann.wantFile("/v1/files/"+ref, file)
 	if offset = ann.offset(ref); offset != len(file) {
@@ -188,7 +188,7 @@ func TestUploads_RejectWrongChecksum(t *testing.T) {
 	ref, sum := ann.beginUpload(len(file)), sha256.Sum256(file)
 	checksum := []string{"Upload-Checksum", "sha256 " + base64.StdEncoding.EncodeToString(sum[:])}
 	ann.patch(ref, 0, randomBytes(100), checksum...).Want(t, 460, "checksum")
-	ann.patch(ref, 0, randomBytes(101)).Want(t, 413, "more than the 100 bytes")
+	ann.patch(ref, 0, randomBytes(101)).Want(t, 413, "declared size of 100 bytes")
 	ann.patch(ref, 0, file, "Upload-Checksum", "crc32 AAAA").Want(t, 400, "sha1 or sha256")
 	ann.patch(ref, 0, file, "Tus-Resumable", "0.2.2").Want(t, 412, "1.0.0")
 	ann.patch(ref, 0, file, checksum...).Want(t, 204, "")
@@ -214,8 +214,8 @@ func TestUploads_RejectInvalidFiles(t *testing.T) {
 		{"<svg onload='alert(1)'/>", "filetype=image/svg%2Bxml", 400, "this image is not a valid"},
 		{"PK\x03\x04" + strings.Repeat("\x00", 1000), "filetype=image/jpeg", 400, "this image is not a valid"},
 		{string(jpegWithMetadata(t, "")[:5000]), "", 400, "this image is not a valid"},
-		{"MZ", "filetype=video/mp4", 400, "not audio or video"},
-		{"II*\x00\x08\x00\x00\x00", "filetype=text/plain", 400, "location that cannot be removed"},
+		{"MZ", "filetype=video/mp4", 400, "audio or video format is not supported"},
+		{"II*\x00\x08\x00\x00\x00", "filetype=text/plain", 400, "location data that cannot be removed"},
 		{string(huge), "", 413, "this image has too many pixels"},
 		{"", "", 400, "empty"},
 	} {
@@ -317,7 +317,7 @@ func TestUploads_RespectTenantQuotaWhenConcurrent(t *testing.T) {
 	first, second := ann.beginUpload(100), ann.beginUpload(100)
 	ann.patch(first, 0, randomBytes(100)).Want(t, 204, "")
 	s.AwaitSettled()
-	ann.patch(second, 0, randomBytes(100)).Want(t, 413, "no more room")
+	ann.patch(second, 0, randomBytes(100)).Want(t, 413, "run out of space")
 	s.awaitFileCount(t, 1)
 }
 
@@ -336,10 +336,10 @@ func TestUploads_ReserveDiskForMessages(t *testing.T) {
 	}
 	s = startServer(t, dir, fmt.Sprint("storage.min_free_bytes=", least))
 	ann := s.clientFor(t, "ann")
-	ann.request("POST", "/v1/uploads", randomBytes(9)).Want(t, 507, "no room for files")
-	ann.patch(ref, 0, randomBytes(9)).Want(t, 507, "no room for files")
+	ann.request("POST", "/v1/uploads", randomBytes(9)).Want(t, 507, "out of disk space")
+	ann.patch(ref, 0, randomBytes(9)).Want(t, 507, "out of disk space")
 	s.wantFileProblem(t, "disk_full")
-	if got := s.readiness(t); !strings.Contains(got, "uploads are refused") {
+	if got := s.readiness(t); !strings.Contains(got, "uploads are being rejected") {
 		t.Errorf("/readyz says %s, want a warning", got)
 	}
 	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")

@@ -70,7 +70,7 @@ func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 	for _, scope := range allScopes {
 		keys[scope] = s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
 	}
-	barred := regexp.MustCompile(`needs a key with the scope|Kith-User|there is no token`)
+	barred := regexp.MustCompile(`also needs the read scope|needs a key with the scope|Kith-User|there is no token`)
 	for _, m := range httpapi.Describe(s.Host.Registry.PublicMethods()).Methods {
 		try := func(who string, allowed bool, fields []string) {
 			a := s.Post(t, m.Name, "{}", fields...)

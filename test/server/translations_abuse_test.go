@@ -17,8 +17,8 @@ func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 		return httpClient{t, b.HTTPURL(), bearer(b.runKey(t, httpapi.KeysRequest{Create: strings.Join(scopes, "-"), Scopes: scopes}, ""), "bob-5582")}
 	}
 	writes := asBob("write")
-	b.translate(writes, text, "es").Want(t, 403, "scope read")
-	b.transcribe(writes, voice).Want(t, 403, "scope read")
+	b.translate(writes, text, "es").Want(t, 403, "read scope")
+	b.transcribe(writes, voice).Want(t, 403, "read scope")
 	b.translate(asBob("read"), text, "es").Want(t, 403, "scope write")
 	b.wantRequests(t, 0)
 	b.translate(asBob("read", "write"), text, "es").Want(t, 200, "the mat")
@@ -58,7 +58,7 @@ func TestTranslations_RefusedTextUsesQuota(t *testing.T) {
 	b := newTranslationFixture(t, "tenants.demo.policy.translated_chars_per_day=5000")
 	b.respondWith(fixedResponse(400, "application/json", `{"error":{"code":"content_filter"}}`))
 	seq := b.send(strings.Repeat("rude ", 700))
-	b.translate(b.bob, seq, "es").Want(t, 400, "nothing useful")
+	b.translate(b.bob, seq, "es").Want(t, 400, "could not process")
 	b.translate(b.bob, seq, "es").Want(t, 413, "5000 characters")
 	b.wantRequests(t, 1)
 }
@@ -68,9 +68,9 @@ func TestTranslations_FailedRecordingUsesQuota(t *testing.T) {
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
 	most, long, broken := b.sendVoice(silentWAV(280)), b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(1))
 	b.transcribe(b.bob, most).Want(t, 200, "stand-in")
-	b.transcribe(b.bob, long).Want(t, 413, "five minutes")
+	b.transcribe(b.bob, long).Want(t, 413, "5 minutes")
 	b.respondWith(fixedResponse(500, "text/plain", "cannot decode"))
-	b.transcribe(b.bob, broken).Want(t, 503, "does not answer")
+	b.transcribe(b.bob, broken).Want(t, 503, "is not responding")
 	for _, seq := range []string{most, long, broken} {
 		b.transcribe(b.bob, seq).Want(t, 413, "300 seconds")
 	}

@@ -152,7 +152,7 @@ func TestTranslations_RequireAccessAndConsent(t *testing.T) {
 	b.translate(b.bob, revoked, "es").Want(t, 404, "revoked")
 	b.translate(b.bob, hidden, "es").Want(t, 404, "was not found")
 	b.translate(b.bob, once, "es").Want(t, 403, "disappear")
-	b.transcribe(b.bob, stays).Want(t, 400, "not a voice message")
+	b.transcribe(b.bob, stays).Want(t, 400, "only voice messages")
 
 	stranger := b.clientFor(t, "dan")
 	b.translate(stranger, stays, "es").Want(t, 403, "consent")
@@ -274,7 +274,7 @@ func TestTranslations_HideProviderErrors(t *testing.T) {
 				got = append(got, b.transcribe(b.bob, voice))
 			}
 			for _, a := range got {
-				if sent++; a.WantNot(t, "LEAK", "127.0.0.1").StatusCode != 503 && (name != "stream" || !strings.Contains(a.Text, "nothing useful")) {
+				if sent++; a.WantNot(t, "LEAK", "127.0.0.1").StatusCode != 503 && (name != "stream" || !strings.Contains(a.Text, "could not process")) {
 					t.Errorf("%s, %s: got %d %s, want 503", kind, name, a.StatusCode, a.Text)
 				}
 			}
@@ -312,9 +312,9 @@ func TestTranslations_SendAtMostFiveMinutesOfAudio(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t, "tenants.demo.policy.transcribed_seconds_per_day=300")
 	long, short, other := b.sendVoice(silentWAV(302)), b.sendVoice(silentWAV(200)), b.sendVoice(silentWAV(199)) // None says how long it is.
-	b.transcribe(b.bob, long).Want(t, 413, "five minutes")
+	b.transcribe(b.bob, long).Want(t, 413, "5 minutes")
 	b.respondWith(fixedResponse(500, "text/plain", "")) // That costs the person only the least.
-	b.transcribe(b.bob, short).Want(t, 503, "does not answer")
+	b.transcribe(b.bob, short).Want(t, 503, "is not responding")
 	b.script.Store(nil)
 	for range 2 {
 		b.transcribe(b.bob, short).Want(t, 200, "1600044 bytes")
@@ -374,7 +374,7 @@ func TestTranslations_ApertiumDetectsLanguage(t *testing.T) {
 	b.translate(b.bob, spanish, "en").Want(t, 200, `{"text":"The dog is big","from":"es"}`)
 	b.translate(b.bob, spanish, "es").Want(t, 200, `{"from":"es"}`)
 	b.translate(b.bob, b.send("The dog is big"), "es").Want(t, 200, "El perro es grande")
-	b.translate(b.bob, b.send("Собака большая"), "en").Want(t, 400, "does not know the language")
+	b.translate(b.bob, b.send("Собака большая"), "en").Want(t, 400, "does not support the language")
 	b.wantRequests(t, len(b.provider.Requests()))
 }
 
@@ -382,9 +382,9 @@ func TestTranslations_RefusalIsNoOutage(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
 	b.respondWith(fixedResponse(400, "application/json", `{"error":{"code":"content_filter"}}`))
-	b.translate(b.bob, b.send("rude"), "es").Want(t, 400, "nothing useful")
+	b.translate(b.bob, b.send("rude"), "es").Want(t, 400, "could not process")
 	b.respondWith(fixedResponse(200, "application/json", `{"choices":[{"message":{"content":"Quiero"},"finish_reason":"length"}]}`))
-	b.translate(b.bob, b.send("I want no part in it"), "es").Want(t, 400, "nothing useful")
+	b.translate(b.bob, b.send("I want no part in it"), "es").Want(t, 400, "could not process")
 }
 
 func TestTranslations_StripAudioMetadata(t *testing.T) {

@@ -99,7 +99,7 @@ browserTest(
     outside.down = true;
     ann.refusals.push(503, 403);
     await bob.says(talk, second);
-    await ann.page.getByText('the translator does not answer').waitFor();
+    await ann.page.getByText('the translation service is not responding').waitFor();
     await fixture.screenshot(ann, 'translate-down');
     outside.down = false;
     await button(ann.page, 'Try again').click();

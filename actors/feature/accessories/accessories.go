@@ -4,6 +4,7 @@ package accessories
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"math"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is accessories.
+// Feature registers the Accessories service.
 var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
 	entity.Command(pair),
 	entity.Command(rename),
@@ -27,19 +28,20 @@ var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
 
 var (
 	maxPaired = policy.NewInt("accessories", 20, policy.Setting[int]{Unit: "accessories", Min: 1, Max: 100,
-		About: "bounds the accessories that somebody has paired."})
-	// This key is used by the table AccessoryEntry.
+		About: "limits the number of accessories that a user can pair."})
+	// The retention option of the AccessoryEntry table refers to this key by name.
 	_ = policy.NewDuration("accessory_log_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
-		About: "is how long people can see what was done with their accessories."})
+		About: "is how long entries stay in a user's accessory change log."})
 )
 
 const (
 	day = 24 * time.Hour
-	// A fingerprint is a hash. The six bytes of a radio address would let whoever has the store follow the accessory.
+	// A fingerprint must be a hash. Storing the 6-byte Bluetooth address would let anyone with access to
+	// the store track the accessory.
 	minFingerprintBytes, maxFingerprintBytes = 16, 64
-	// maxNameRunes fits a line on a phone.
+	// maxNameRunes keeps a name short enough for one line on a phone.
 	maxNameRunes = 40
-	// maxEntries bounds the log, so that it fits into one reply. The oldest entry makes room.
+	// maxEntries limits the change log so that it fits in one response. The oldest entries are evicted.
 	maxEntries = 100
 )
 
@@ -53,7 +55,7 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 		return nil, err
 	}
 	if n := len(req.Fingerprint); n < minFingerprintBytes || n > maxFingerprintBytes {
-		return nil, entity.Errorf(entity.Invalid, "fingerprint must be a hash of %d to %d bytes", minFingerprintBytes, maxFingerprintBytes)
+		return nil, entity.ErrFieldInvalid.With("fingerprint", fmt.Sprintf("must be a hash of %d to %d bytes", minFingerprintBytes, maxFingerprintBytes))
 	}
 	count := 0
 	for _, a := range paired.Scan(tx, nil) {
@@ -62,7 +64,7 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 		}
 	}
 	if most := maxPaired.Of(tx); count >= most {
-		return nil, entity.Errorf(entity.TooLarge, "you can pair at most %d accessories; unpair one first", most)
+		return nil, errTooManyAccessories.With(most)
 	}
 	id := logChange(tx, pb.AccessoryEntry_PAIRED, req.Name)
 	paired.Put(tx, pb.AccessoryKey{Id: id}, &pb.Accessory{Id: id, Fingerprint: req.Fingerprint, Name: req.Name, At: tx.Now().UnixMilli()})
@@ -71,12 +73,13 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 
 func validateName(name string) error {
 	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxNameRunes || strings.ContainsFunc(name, user.IsLayoutControl) {
-		return entity.Errorf(entity.Invalid, "the name of an accessory must be one line of 1 to %d characters", maxNameRunes)
+		return errInvalidAccessoryName.With(maxNameRunes)
 	}
 	return nil
 }
 
-// logChange emits the event and writes the log. It returns a number that the user has never had.
+// logChange emits AccessoriesChanged and appends to the change log. It returns the event's seq, which is
+// never reused and can therefore serve as an accessory ID.
 func logChange(tx *entity.Tx, what pb.AccessoryEntry_What, name string) uint64 {
 	seq, room := tx.Emit(&pb.AccessoriesChanged{}), maxEntries
 	entries.Put(tx, pb.AccessoryEntryKey{Id: seq}, &pb.AccessoryEntry{What: what, Name: name, At: tx.Now().UnixMilli()})
@@ -95,7 +98,7 @@ func rename(tx *entity.Tx, req *pb.RenameAccessoryRequest) (*pb.RenameAccessoryR
 	key := pb.AccessoryKey{Id: req.Id}
 	switch a := paired.Edit(tx, key); {
 	case a.Id == 0:
-		return nil, entity.Errorf(entity.NotFound, "you have no such accessory")
+		return nil, errAccessoryNotFound
 	case a.Name != req.Name:
 		a.Name = req.Name
 		paired.Put(tx, key, a)

@@ -13,11 +13,13 @@ import (
 )
 
 const (
-	// maxAnswerBytes bounds an answer, and maxAnswerTime the time from its question on. Both are those of Easemob.
+	// maxAnswerBytes limits the size of an answer, and maxAnswerTime limits its duration, measured from
+	// the question. Both match Easemob's limits.
 	maxAnswerBytes, maxAnswerTime = 128 << 10, 30 * time.Minute
-	// maxAttempts is how often a model is asked for one answer, after failures of its own or of the server.
+	// maxAttempts limits the attempts at one answer, including retries after model or server failures.
 	maxAttempts = 3
-	// partBytes is the size of a row with text. Each piece writes the last one again, and the longest answer has 256.
+	// partBytes is the size of an AnswerPart. It is small because every chunk rewrites the last part. The
+	// longest answer needs 256 parts.
 	partBytes = 512
 )
 
@@ -29,7 +31,7 @@ func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersRes
 	return resp, nil
 }
 
-// ended finds the answer among the latest messages.
+// ended searches the recent messages for the answer. It reports DROPPED if there is none.
 func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingResponse, error) {
 	if openAnswers.Has(v, pb.OpenAnswerKey{Seq: req.Question}) {
 		return &pb.AnswerEndingResponse{}, nil
@@ -72,7 +74,8 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 	}, nil
 }
 
-// checkOpen reports whether an answer is open. It closes one whose asker has gone, or whose assistant may not write any more.
+// checkOpen reports whether an answer is in progress. It closes the answer if the asker has left or the
+// assistant can no longer send messages.
 func checkOpen(tx *entity.Tx, question uint64) bool {
 	a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	if !ok {
@@ -112,7 +115,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 		tx.AsAssistant(a.Assistant, func() {
 			if !mayWrite(tx, a, last.GetText()+piece) {
 				ending = pb.Generated_BLOCKED
-			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // Otherwise the message follows at once.
+			} else if ending == pb.Generated_ENDING_UNSPECIFIED { // The final chunk needs no signal: the message follows.
 				tx.Signal(&pb.AnswerChunk{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
 			}
 		})
@@ -124,7 +127,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	return &pb.WriteAnswerResponse{Over: ending != req.Ending}, nil
 }
 
-// appendChunk stores a piece. It changes the row of the answer.
+// appendChunk appends piece to the stored text, then updates and saves a.
 func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
 	last, _ := parts.Get(tx, key)
@@ -133,7 +136,7 @@ func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string)
 	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
 }
 
-// store writes a text as parts from a key on, and returns the offset of the last one.
+// store splits text into AnswerPart rows starting at key, and returns the offset of the last row.
 func store(tx *entity.Tx, key pb.AnswerPartKey, text string, asker uint32) (last uint32) {
 	for last = key.Offset; text != ""; {
 		part := entity.Truncate(text, partBytes)
@@ -150,7 +153,7 @@ func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, err
 		return nil, err
 	}
 	if a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok && a.Asker != me.Number && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
-		return nil, entity.Errorf(entity.Denied, "only the person who has asked and admins can stop an answer")
+		return nil, errCannotStopAnswer
 	}
 	if !checkOpen(tx, req.Question) {
 		return &pb.StopAnswerResponse{}, nil
@@ -165,13 +168,14 @@ func abort(tx *entity.Tx, req *pb.AbortAnswerRequest) (*pb.AbortAnswerResponse, 
 	return &pb.AbortAnswerResponse{}, nil
 }
 
-// retryStalled makes an answer end whatever happens to the consumer: after a crash, it gets the question again.
+// retryStalled guarantees that every answer ends, even if the consumer crashes. It emits AnswerPending
+// again for a stalled answer, and ends an overdue answer.
 func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledResponse, error) {
 	if !checkOpen(tx, req.Question) {
 		return &pb.RetryStalledResponse{}, nil
 	}
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
-	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been ahead.
+	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been set back.
 	grows, overdue := since(a.GrownAt) < retryInterval/2, since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
 	switch {
 	case overdue && grows:
@@ -189,12 +193,12 @@ func retryStalled(tx *entity.Tx, req *pb.RetryStalledRequest) (*pb.RetryStalledR
 
 func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_FAILED }
 
-// end makes a message of an answer that is wanted, and returns its seq.
+// end stores an open answer as a message and returns its seq. Call checkOpen first.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
 	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	asked, whole := tx.Event(question), ""
 	if keepsText(ending) && conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds) {
-		ending = pb.Generated_WITHDRAWN // It may repeat its question, which was meant to disappear.
+		ending = pb.Generated_WITHDRAWN // The answer could quote a disappearing question and outlive it.
 	}
 	if keepsText(ending) {
 		whole = textAt(tx, question)
@@ -225,7 +229,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	return seq
 }
 
-// textAt returns the text of the parts under a seq.
+// textAt concatenates the AnswerPart rows stored under seq.
 func textAt(v entity.Viewer, seq uint64) string {
 	var whole strings.Builder
 	for _, part := range parts.Scan(v, pb.AnswerPartBySeq(seq)) {
@@ -234,8 +238,8 @@ func textAt(v entity.Viewer, seq uint64) string {
 	return whole.String()
 }
 
-// mayWrite reports whether the assistant, who is the caller, may send a text. A group may allow it no links. The asker must
-// have the same rights, because they can have a model say anything.
+// mayWrite reports whether both the assistant (the caller) and the asker have the rights to send text,
+// such as the right to send links. The asker is checked because they can make the model say anything.
 func mayWrite(tx *entity.Tx, a *pb.OpenAnswer, text string) bool {
 	needs := conversation.RequiredRights(pb.TextContent(text))
 	if needs == 0 {
@@ -266,7 +270,8 @@ func closeAnswer(tx *entity.Tx, question, answer uint64) {
 	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})
 }
 
-// fallbackText is the text of an answer that has none. Clients that know the ending say it in the person's language.
+// fallbackText returns the message for an answer that has no text. Clients that recognize the ending show
+// a localized version instead.
 func fallbackText(ending pb.Generated_Ending) string {
 	switch ending {
 	case pb.Generated_STOPPED:
@@ -274,22 +279,22 @@ func fallbackText(ending pb.Generated_Ending) string {
 	case pb.Generated_BLOCKED:
 		return "The assistant cannot help with this."
 	case pb.Generated_SELF_HARM:
-		return "You do not have to go through this alone. Please talk to somebody you trust, or to a helpline: findahelpline.com. If you are in danger now, call the emergency number."
+		return "You do not have to go through this alone. Please talk to someone you trust, or find a helpline at findahelpline.com. If you are in immediate danger, call your local emergency number."
 	case pb.Generated_UNREVIEWED:
-		return "Answers cannot be checked at the moment. Please ask again later."
+		return "Safety checks are unavailable right now. Please try again later."
 	case pb.Generated_WITHDRAWN:
-		return "This answer was ended, because a permission was taken back."
+		return "This answer was stopped because a permission was removed."
 	case pb.Generated_NO_CONSENT:
-		return "Your question was not sent to the model, because you have not agreed to that yet."
+		return "Your question was not sent. Agree to share your questions with the assistant first."
 	case pb.Generated_QUOTA_EXCEEDED:
-		return "You have used up your questions for now."
+		return "You have reached your question limit. Please try again later."
 	case pb.Generated_BUSY:
-		return "Too many of your questions are open. Please ask again when they are answered."
+		return "You have too many questions in progress. Wait for the answers, then try again."
 	case pb.Generated_REFUSED:
-		return "The assistant cannot answer this here. Please ask it directly."
+		return "The assistant cannot answer this here. Please ask in a direct chat."
 	case pb.Generated_NO_TEXT:
-		return "The assistant reads only text. Please write your question."
+		return "The assistant can only read text. Please type your question."
 	default:
-		return "The model has not answered. Please ask again later."
+		return "The assistant did not respond. Please try again later."
 	}
 }

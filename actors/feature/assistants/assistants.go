@@ -19,7 +19,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of assistants.
+// Feature registers the Assistants service and its hooks.
 var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{
 		Name: "assistants", Events: []proto.Message{&pb.AnswerPending{}, &pb.AnswerEnded{}}, Concurrent: true,
@@ -75,17 +75,18 @@ var (
 // hasAssistants is a condition that holds if the tenant has configured an assistant.
 type hasAssistants struct{}
 
+// Of reports whether the policy has at least one assistant.
 func (hasAssistants) Of(g policy.Provider) bool { return len(g.Policy().Assistants) > 0 }
 
 var (
 	questionsPerDay = policy.NewInt("assistant_questions_per_day", 50, policy.Setting[int]{Unit: "questions", Min: 1, Max: 1_000_000,
 		Profiles: map[string]int{"dev": 1000},
-		About:    "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
+		About:    "limits the questions that a user can ask assistants per day, including through the AI API. The default is low because each question costs the operator money."})
 	minorQuestionsPerDay = policy.NewInt("assistant_questions_per_day_of_minors", 20, policy.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
-		About: "is the same for minors, if it is less; 0: they cannot ask."})
+		About: "limits the questions that a minor can ask assistants per day, if it is lower than assistant_questions_per_day. Zero disables assistants for minors."})
 	recordTTL = policy.NewDuration("assistant_record_ttl", 180*day, policy.Setting[time.Duration]{Min: day, Max: 1094 * day,
 		Profiles: map[string]time.Duration{"baba": 89 * day},
-		About:    "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
+		About:    "is how long the usage record of a question to an assistant is kept. The record includes the time, model, categories of data and outcome. The baba profile keeps it for less than 90 days."})
 )
 
 const day = 24 * time.Hour

@@ -12,16 +12,18 @@ import (
 )
 
 const (
-	// defaultReadBytes and maxReadBytes bound the text that one Read returns, and maxPassageBytes that of one message in it.
+	// defaultReadBytes and maxReadBytes limit the total text that one Read returns. maxPassageBytes limits
+	// the text of each message.
 	defaultReadBytes, maxReadBytes, maxPassageBytes = 32 << 10, 512 << 10, 4 << 10
-	// defaultScanned bounds the messages at which one Read or Talk looks, and maxScanned those of a Read that wants more.
+	// defaultScanned limits the messages that one Read or History call scans. A Read can raise the limit
+	// to maxScanned.
 	defaultScanned, maxScanned = 300, 500
-	// maxThreads bounds the posts whose comments one Read looks at, and maxComments those of each. maxEffort bounds the comments
-	// of all, together with the people who are asked, so that the queries stay far below query_asks.
+	// One Read scans the comments of at most maxThreads posts, and at most maxComments per post. maxEffort
+	// limits the total of comments scanned and users queried, to stay well below query_asks.
 	maxThreads, maxComments, maxEffort = 100, 100, 800
-	// maxDates bounds the dates of a meetup that a model is shown.
+	// maxDates limits how many dates of a meetup are sent to the model.
 	maxDates = 4
-	// maxTurns and maxTalkBytes bound the earlier talk that a model is shown.
+	// maxTurns and maxTalkBytes limit the chat history that is sent to the model.
 	maxTurns, maxTalkBytes = 10, 16 << 10
 )
 
@@ -31,7 +33,8 @@ type visibleMessage struct {
 	sent *pb.MessageSent
 }
 
-// history leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
+// history omits earlier questions that were edited or rejected, because they would let text reach the
+// model without passing moderation.
 func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHistoryResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
@@ -41,7 +44,7 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 	case err != nil:
 		return nil, err
 	case e.By != v.Caller().User || question.Forwarded != nil || conversation.PlainText(question.Content) == "":
-		return nil, entity.Errorf(entity.NotFound, "there is no message %d", req.Question)
+		return nil, conversation.ErrMessageNotFound.With(req.Question)
 	}
 	egress := conversation.NewEgressFilter(v)
 	resp := &pb.AssistantHistoryResponse{
@@ -53,7 +56,7 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 	}
 	var talked []visibleMessage
 	earlier, _ := latest(v, req.Question, 0, defaultScanned)
-	fresh := true // Only forwarded messages have come since.
+	fresh := true // True while only forwarded messages separate s from the question.
 	for _, s := range earlier {
 		switch fresh = fresh && s.sent.Forwarded != nil; {
 		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), egress.Check(s.Event, s.sent) != nil:
@@ -68,7 +71,8 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 	return resp, nil
 }
 
-// turns pairs the answers among some messages, which come the latest first, with their questions.
+// turns pairs each answer in talked with its question. The input is newest first, and the result is oldest
+// first.
 func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMessage) (all []*pb.HistoryTurn) {
 	room := maxTalkBytes
 	for _, answer := range talked {
@@ -119,26 +123,27 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 		addPassages(v, me, req, found, resp)
 	}
 	slices.Reverse(resp.Passages)
-	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // It may have been renamed since they have left.
+	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // Former members must not see a newer name.
 		resp.Name = conversation.Of(v).Name
 	}
 	return resp, nil
 }
 
-// replyBudget is the remaining capacity of a reply.
+// replyBudget is the remaining capacity of a response.
 type replyBudget struct{ messages, bytes int }
 
 func budgetOf(req *pb.ReadPassagesRequest) replyBudget {
 	return replyBudget{int(min(cmp.Or(req.Max, defaultScanned), maxScanned)), int(min(cmp.Or(req.Bytes, defaultReadBytes), maxReadBytes))}
 }
 
-// take reports whether there was room for one more text.
+// take charges text to the budget and reports whether it fits.
 func (r *replyBudget) take(text string) bool {
 	r.messages, r.bytes = r.messages-1, r.bytes-len(text)
 	return r.messages >= 0 && r.bytes >= 0
 }
 
-// addPassages adds those of some messages to a reply that may leave, as far as they fit. It returns how many queries it has made about people.
+// addPassages appends the messages that pass the egress filter to resp, until the budget runs out. It
+// returns the number of privacy queries that it made.
 func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []visibleMessage, resp *pb.ReadPassagesResponse) int {
 	if len(found) == 0 {
 		return 0
@@ -172,7 +177,8 @@ func passageText(egress *conversation.EgressFilter, s visibleMessage) string {
 
 func linkOf(c *pb.Content) *pb.Link { return cmp.Or(c.GetLink(), c.GetPost().GetLink()) }
 
-// datesOf returns the next dates of the meetup at a seq, or else its last. Its place is never shown.
+// datesOf returns the upcoming dates of the meetup at seq, or its last date if all have passed. The
+// meetup's location is never sent to a model.
 func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) {
 	if !conversation.HasPosts(v) {
 		return nil, ""
@@ -186,7 +192,7 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 	return dates, g.GetZone()
 }
 
-// hasComments reports whether a post below a seq has had a comment.
+// hasComments reports whether any post with a seq less than below has ever had a comment.
 func hasComments(v *entity.View, below uint64) bool {
 	for range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		return true
@@ -194,8 +200,8 @@ func hasComments(v *entity.View, below uint64) bool {
 	return false
 }
 
-// readComments has the threads of the latest posts read, also of those before the range, and keeps the latest comments of all.
-// Each thread decides for itself what the caller may read, and what may leave.
+// readComments collects the newest comments from the threads of recent posts, including posts that predate
+// the time range. Each thread applies its own access checks and egress filter.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
 	scope, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
@@ -208,7 +214,7 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		}
 		one := req.CloneVT()
 		one.ConversationId, one.Comments = v.ThreadNumber(v.Self().ID, key.Seq), false
-		read, _ := entity.Ask[*pb.ReadPassagesResponse](v, one) // A damaged thread hides no other one.
+		read, _ := entity.Ask[*pb.ReadPassagesResponse](v, one) // Skip a damaged thread and read the rest.
 		threads, effort = threads+1, effort+read.GetCost()
 		resp.LeftOut, resp.Partial = resp.LeftOut+read.GetLeftOut(), resp.Partial || read.GetPartial()
 		for _, p := range slices.Backward(read.GetPassages()) {
@@ -224,21 +230,23 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 	}
 }
 
-// lacksGrant reports whether a message is an answer that rests on a grant which the question lacks: one that has ended, or that
-// of somebody else, whom its authors may have allowed more.
+// lacksGrant reports whether s is an earlier answer based on a grant that the current question does not
+// hold. The grant may have expired, or may belong to another user to whom the quoted authors gave more
+// access.
 func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) bool {
 	if s.sent.Generated == nil {
 		return false
 	}
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: s.Seq})
-	if !ok { // The message is a copy, or has nothing from a model.
+	if !ok { // Forwarded copies and fallback notices have no receipt.
 		return s.sent.Forwarded == nil && !s.sent.Generated.Notice
 	}
 	return slices.ContainsFunc(r.Grants, func(id uint64) bool { return r.Asker != me.GetNumber() || !slices.Contains(held, id) })
 }
 
-// latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and at
-// how many it has looked. If that is above most, there are more.
+// latest returns the messages with text that the caller can read, newest first, with seqs less than below
+// and times no earlier than since. looked is the number of messages scanned; it is greater than most if
+// the scan was cut short.
 func latest(v *entity.View, below uint64, since int64, most int) (found []visibleMessage, looked int) {
 	scope := v.ReadScope(v.Caller())
 	for _, in := range slices.Backward(scope.Intervals) {
@@ -259,7 +267,7 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 	return found, looked
 }
 
-// chosen returns those of some messages that the caller may read, the latest first.
+// chosen returns the messages at seqs that the caller can read, newest first.
 func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	scope := v.ReadScope(v.Caller())
 	for _, e := range eventsAt(v, seqs) {
@@ -268,7 +276,7 @@ func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	return found
 }
 
-// public is chosen for somebody who is not a member, and so reads only public posts.
+// public is like chosen for a non-member, who can read only public posts.
 func public(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	reader := conversation.NewReader(v, v.Caller())
 	for _, e := range eventsAt(v, seqs) {
@@ -279,7 +287,7 @@ func public(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	return found
 }
 
-// eventsAt returns the events with some seqs, each once and the latest first. It does not decide who may read them.
+// eventsAt returns the events at seqs, deduplicated and newest first. It does not check access.
 func eventsAt(v *entity.View, seqs []uint64) (events []*entity.Event) {
 	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), defaultScanned)])))) {
 		if e := v.Event(seq); e != nil {
@@ -299,13 +307,13 @@ func appendVisible(found []visibleMessage, e *entity.Event) []visibleMessage {
 	return found
 }
 
-// allows runs on the person who has written or is mentioned.
+// allows runs on the entity of a message's author or of a mentioned user.
 func allows(v *entity.View, req *pb.AllowsShowingRequest) (*pb.AllowsShowingResponse, error) {
 	if a := v.Policy().Assistant(req.UserId); a != nil {
 		return &pb.AllowsShowingResponse{Yes: true, FirstName: a.Name}, nil
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}
-	if !other.Acquainted && user.AudienceOf(v, pb.PrivacyAction_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // Few choose that, so this saves a row.
+	if !other.Acquainted && user.AudienceOf(v, pb.PrivacyAction_SHOW_TO_ASSISTANT) == pb.Audience_ACQUAINTED { // This setting is rare, so the read is usually skipped.
 		other.Acquainted = user.HasDirect(v, other.Caller)
 	}
 	if user.RequireKnown(v, req.UserId) != nil || !user.May(v, other, pb.PrivacyAction_SHOW_TO_ASSISTANT).Allowed {

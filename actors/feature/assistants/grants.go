@@ -1,27 +1,29 @@
 package assistants
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
 
 const (
-	// maxGrants bounds the grants of a person. Each of them is read for each question.
+	// maxGrants limits a user's grants, because every question reads all of them.
 	maxGrants = 20
-	// maxChosen bounds the messages of one grant: a page of a search.
+	// maxChosen limits the messages in one grant to a page of search results.
 	maxChosen = 50
-	// maxGrant is how long a grant can last, and onceWithin how long one waits for its question.
+	// maxGrant is the longest lifetime of a grant. onceWithin is the lifetime of a single-use grant.
 	maxGrant, onceWithin = 30 * day, 10 * time.Minute
 )
 
 var grants = entity.TableBy[pb.GrantKey]()
 
-// grant does not ask whether the caller may read what they grant. That is decided at each reading.
+// grant does not check that the caller can read the granted data. Access is checked on every read instead.
 func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -31,7 +33,7 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 		return nil, err
 	}
 	if !user.Consented(tx, askPurpose) {
-		return nil, entity.Errorf(entity.Denied, "agree to the purpose %q first", askPurpose.Name)
+		return nil, errAssistantConsentRequired
 	}
 	all := validGrants(tx)
 	i := slices.IndexFunc(all, func(old *pb.Grant) bool {
@@ -39,9 +41,9 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	})
 	switch {
 	case i < 0 && len(all) >= maxGrants:
-		return nil, entity.Errorf(entity.TooLarge, "assistants can have at most %d grants of yours; take one back first", maxGrants)
+		return nil, errTooManyGrants.With(maxGrants)
 	case i >= 0 && covers(g, all[i]):
-		g.Id = all[i].Id // What rests on the old one still holds.
+		g.Id = all[i].Id // Answers based on the old grant remain valid.
 	case i >= 0:
 		deleteGrant(tx, all[i].Id)
 	}
@@ -56,11 +58,11 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 	a, lasts := tx.Policy().Assistant(req.Assistant), time.Duration(req.Seconds)*time.Second
 	switch {
 	case a == nil:
-		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
+		return nil, errAssistantNotFound
 	case !slices.Contains(a.Scopes, req.Scope):
-		return nil, entity.Errorf(entity.Invalid, "this assistant cannot be granted that; Assistants.List returns its scopes")
+		return nil, entity.ErrFieldInvalid.With("scope", "must be one of the scopes that Assistants.List returns for this assistant")
 	case lasts > maxGrant:
-		return nil, entity.Errorf(entity.Invalid, "a grant lasts at most 30 days")
+		return nil, entity.ErrFieldInvalid.With("seconds", "must not exceed 30 days")
 	case lasts == 0:
 		lasts = onceWithin
 	}
@@ -69,36 +71,37 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 	switch req.Scope {
 	case pb.Grant_CONVERSATION:
 		if !isID(req.ConversationId) || req.Since < 0 || req.Before != 0 && req.Before <= req.Since {
-			return nil, entity.Errorf(entity.Invalid, "this grant needs a conversation_id, and a range of time that ends after it begins")
+			return nil, entity.ErrFieldInvalid.With("conversation_id", "is required for this scope, with a time range that ends after it starts")
 		}
 		g.ConversationId, g.Since, g.Before = req.ConversationId, req.Since, req.Before
 	case pb.Grant_MESSAGES:
 		if n := len(req.Messages); n == 0 || n > maxChosen || slices.ContainsFunc(req.Messages, func(m *pb.AnswerSource) bool { return !isID(m.ConversationId) || !isID(m.Seq) }) {
-			return nil, entity.Errorf(entity.Invalid, "this grant needs from 1 to %d messages, each with its conversation_id and seq", maxChosen)
+			return nil, entity.ErrFieldInvalid.With("messages", fmt.Sprintf("must have 1 to %d items, each with a conversation_id and a seq", maxChosen))
 		}
 		for _, m := range req.Messages {
 			g.Messages = append(g.Messages, &pb.AnswerSource{ConversationId: m.ConversationId, Seq: m.Seq})
 		}
 	case pb.Grant_AREA:
 		if user.IsMinor(tx) {
-			return nil, entity.Errorf(entity.Denied, "minors cannot tell an assistant where they are")
+			return nil, errAssistantLocationAdultsOnly
 		}
-		if !(math.Abs(req.Latitude) <= 90 && math.Abs(req.Longitude) <= 180) { // Also if one is no number.
-			return nil, entity.Errorf(entity.Invalid, "this grant needs a latitude from -90 to 90 and a longitude from -180 to 180")
+		if !(math.Abs(req.Latitude) <= 90 && math.Abs(req.Longitude) <= 180) { // The negation also rejects NaN.
+			return nil, conversation.ErrInvalidCoordinates
 		}
 		g.Latitude, g.Longitude = math.Round(req.Latitude*10)/10, math.Round(req.Longitude*10)/10
 	}
 	return g, nil
 }
 
-// covers reports whether a grant allows all that an older one of the same scope did.
+// covers reports whether g allows everything that old allows. Both must have the same scope.
 func covers(g, old *pb.Grant) bool {
 	return g.Since <= old.Since && (g.Before == 0 || old.Before != 0 && g.Before >= old.Before) &&
 		g.Latitude == old.Latitude && g.Longitude == old.Longitude &&
 		slices.EqualFunc(g.Messages, old.Messages, func(a, b *pb.AnswerSource) bool { return a.ConversationId == b.ConversationId && a.Seq == b.Seq })
 }
 
-// validGrants returns the grants that have not ended, the latest first. One that ends too late was made by a wrong clock.
+// validGrants returns the unexpired grants, newest first. It skips grants that expire more than maxGrant
+// from now, which only a wrong clock can produce.
 func validGrants(v entity.Viewer) (all []*pb.Grant) {
 	for _, g := range grants.Scan(v, nil) {
 		if left := time.UnixMilli(g.Until).Sub(v.Now()); left > 0 && left <= maxGrant {
@@ -109,7 +112,8 @@ func validGrants(v entity.Viewer) (all []*pb.Grant) {
 	return all
 }
 
-// clockWasAhead ends all grants, because those that this clock has made would last too long, and nothing tells them apart.
+// clockWasAhead deletes all grants after the clock is set back. Grants created under the wrong clock would
+// last too long, and cannot be distinguished from the rest.
 func clockWasAhead(tx *entity.Tx) {
 	if grants.Any(tx, nil) {
 		grants.DeleteAll(tx, nil)
@@ -127,7 +131,7 @@ func revoke(tx *entity.Tx, req *pb.RevokeGrantRequest) (*pb.RevokeGrantResponse,
 	return &pb.RevokeGrantResponse{}, nil
 }
 
-// deleteGrant deletes a grant, ends the answers that use it, and reports whether there was any of that.
+// deleteGrant deletes a grant and aborts the answers that use it. It reports whether anything changed.
 func deleteGrant(tx *entity.Tx, id uint64) bool {
 	had := grants.Has(tx, pb.GrantKey{Number: id})
 	if had {
@@ -138,8 +142,8 @@ func deleteGrant(tx *entity.Tx, id uint64) bool {
 	}) || had
 }
 
-// abortAnswers ends the answers to some open questions, and reports whether there were any. The rows stay without
-// their grants, so that no further attempt is admitted.
+// abortAnswers aborts the answers to the matching open questions, and reports whether any matched. The
+// rows are kept and marked as withdrawn, so that retries are rejected.
 func abortAnswers(tx *entity.Tx, which func(*pb.OpenQuestion) bool) bool {
 	var keys []pb.OpenQuestionKey
 	for key, q := range openQuestions.Scan(tx, nil) {
@@ -178,7 +182,8 @@ func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// onConsentGiven ends the grants from before a consent: they were made when another provider got the data.
+// onConsentGiven deletes grants that predate a renewed consent, because they were given for a different
+// model provider.
 func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
 	if given.Purpose != askPurpose.Name || len(validGrants(tx)) == 0 {
 		return nil

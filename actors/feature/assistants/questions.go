@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	// maxOpenOfOne bounds the answers for which one person waits in a conversation, and maxOpen those of all its members.
+	// maxOpenOfOne limits one member's unfinished answers in a conversation. maxOpen limits the total for
+	// all members.
 	maxOpenOfOne, maxOpen = 4, 32
-	// maxTextPage bounds a reply of Text, in bytes. As JSON it can be six times as large.
+	// maxTextPage limits a Text response, in bytes. JSON escaping can make it six times larger.
 	maxTextPage = 12 << 10
 )
 
@@ -22,7 +23,8 @@ var (
 	receipts    = entity.TableBy[pb.AnswerReceiptKey]()
 )
 
-// onMessageSent runs for each message of every conversation, so it reads no row unless the tenant has assistants.
+// onMessageSent opens an answer if the message addresses an assistant. It runs for every message, so it
+// reads no rows unless the tenant has assistants.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(tx.Policy().Assistants) == 0 {
 		return nil
@@ -32,7 +34,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 		return nil
 	}
 	me, here := conversation.Member(tx, tx.Caller().User)
-	if !here { // The server itself sends it.
+	if !here { // The message was sent by the server.
 		return nil
 	}
 	if err := requireRoom(tx, me); err != nil {
@@ -45,8 +47,9 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	return nil
 }
 
-// addressedAssistant returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A reply
-// with words is like a mention. A forwarded text asks nothing, because its words are not the sender's.
+// addressedAssistant returns the user ID of the assistant that should answer message, or "". In a group,
+// that is the first assistant mentioned, or else the assistant being replied to. A forwarded message is
+// never a question, because the sender did not write it.
 func addressedAssistant(tx *entity.Tx, message *pb.MessageSent) string {
 	if message.Forwarded != nil || message.Generated != nil || message.System {
 		return ""
@@ -71,7 +74,7 @@ func addressedAssistant(tx *entity.Tx, message *pb.MessageSent) string {
 	return ""
 }
 
-// isActiveAssistant reports whether a user is an assistant that can write here.
+// isActiveAssistant reports whether userID is an assistant that can send messages in this conversation.
 func isActiveAssistant(v entity.Viewer, userID string) bool {
 	if v.Policy().Assistant(userID) == nil {
 		return false
@@ -88,7 +91,7 @@ func requireRoom(tx *entity.Tx, me *pb.Member) error {
 		}
 	}
 	if own >= maxOpenOfOne || all >= maxOpen {
-		return entity.Errorf(entity.TooLarge, "the assistant is still answering earlier questions; wait for them, or stop one")
+		return errTooManyOpenAnswers
 	}
 	return nil
 }
@@ -97,11 +100,12 @@ func scheduleRetry(tx *entity.Tx, question uint64) {
 	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(retryInterval), &pb.RetryStalledRequest{Question: question})
 }
 
-// retryInterval is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
+// retryInterval is how often an answer is checked for a stall, such as after a crash. At this interval,
+// one timer per answer has a negligible cost.
 const retryInterval = 10 * time.Second
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	if conversation.HasPerReaderVisibility(tx) { // No assistant is ever there.
+	if conversation.HasPerReaderVisibility(tx) { // These conversations never have assistants.
 		return nil
 	}
 	if openAnswers.Has(tx, pb.OpenAnswerKey{Seq: gone.Seq}) {
@@ -117,7 +121,8 @@ func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	return nil
 }
 
-// deleteRecordedTexts tells the person of a talk that the texts of some messages are gone. Their record has none from anywhere else.
+// deleteRecordedTexts tells the user in a direct conversation with an assistant to delete the recorded
+// texts for a range of seqs. No texts are recorded for other conversations.
 func deleteRecordedTexts(tx *entity.Tx, from, through uint64) {
 	id := conversation.Of(tx).GetAssistant()
 	if id == "" {
@@ -154,7 +159,8 @@ func forget(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// listOpenAnswers leaves out nothing that a member does not get anyway: pieces go to all of them, like the message in the end.
+// listOpenAnswers returns every open answer to any member. This reveals nothing new, because all members
+// receive the chunks and the final message.
 func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
@@ -170,7 +176,8 @@ func listOpenAnswers(v *entity.View, _ *pb.OpenAnswersRequest) (*pb.OpenAnswersR
 	return resp, nil
 }
 
-// readable returns the attempt of an answer that grows, or 0 for one that has ended, if the caller may read it.
+// readable checks that the caller can read the answer at seq. It returns the current attempt, or 0 if the
+// answer has ended.
 func readable(v *entity.View, seq uint64) (attempt uint32, err error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return 0, err
@@ -181,7 +188,7 @@ func readable(v *entity.View, seq uint64) (attempt uint32, err error) {
 		}
 	}
 	if _, message, err := conversation.Message(v, seq); err != nil || message.Generated == nil || message.Forwarded != nil {
-		return 0, entity.Errorf(entity.NotFound, "message %d is no answer of an assistant, and waits for none", seq)
+		return 0, errAnswerNotFound.With(seq)
 	}
 	return 0, nil
 }
@@ -208,7 +215,8 @@ func text(v *entity.View, req *pb.AnswerTextRequest) (*pb.AnswerTextResponse, er
 	return resp, nil
 }
 
-// partAt returns the last part that begins at an offset or before, or the key of the first one and nil.
+// partAt returns the last part that starts at or before offset. If there is none, it returns the key for
+// offset 0 and nil.
 func partAt(v entity.Viewer, seq uint64, offset uint32) (pb.AnswerPartKey, *pb.AnswerPart) {
 	for key, part := range parts.ScanBefore(v, pb.AnswerPartKey{Seq: seq, Offset: min(offset, maxAnswerBytes) + 1}) {
 		if key.Seq == seq {

@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// scanBatch bounds the receipts at which one Step looks for an erased person, and eraseBatch those that it changes.
+// When a user is erased, each Step scans at most scanBatch receipts and changes at most eraseBatch.
 const scanBatch, eraseBatch = 100, 10
 
 func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, error) {
@@ -19,7 +19,7 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 	}
 	r := receipts.Edit(v, pb.AnswerReceiptKey{Seq: req.Seq})
 	if me, _ := conversation.Member(v, v.Caller().User); me.GetNumber() != r.Asker {
-		if len(r.Fields) == 0 { // That only reviewers have got a question would say why it was refused.
+		if len(r.Fields) == 0 { // A receipt that lists only reviewers would reveal why the question was rejected.
 			return &pb.AnswerReceipt{}, nil
 		}
 		r.Grants = nil
@@ -30,7 +30,7 @@ func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, e
 	return r, nil
 }
 
-// quoted returns those whose words an answer may repeat. The asker is one of them.
+// quoted returns the authors that the answer at seq may quote, including the asker.
 func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
 	r, ok := receipts.Get(v, pb.AnswerReceiptKey{Seq: seq})
 	if !ok {
@@ -39,14 +39,15 @@ func quoted(v entity.Viewer, seq uint64) []*pb.QuotedAuthor {
 	return append([]*pb.QuotedAuthor{{ConversationId: v.Self().ID, Member: r.Asker}}, r.Authors...)
 }
 
-// depersonalize takes from a receipt what it says about the asker, or about what people have decided about them.
+// depersonalize removes the fields that reveal whether the asker is a minor, or how other users' privacy
+// settings treat the asker.
 func depersonalize(r *pb.AnswerReceipt) {
 	r.LeftOut = 0
 	r.Fields = slices.DeleteFunc(r.Fields, func(f pb.AnswerReceipt_Field) bool { return f == pb.AnswerReceipt_IS_MINOR })
 }
 
-// hideSources empties the sources that the answer does not cite and that the caller has not written. The gaps in a whole list
-// would show who has blocked the asker, or is a minor.
+// hideSources blanks every source that is neither cited by the answer nor written by the caller. Gaps in
+// the full list would reveal which members are minors or have blocked the asker.
 func hideSources(v *entity.View, seq uint64, r *pb.AnswerReceipt) {
 	text := textAt(v, seq)
 	if text == "" && !openAnswers.Has(v, pb.OpenAnswerKey{Seq: seq}) {
@@ -63,7 +64,7 @@ func hideSources(v *entity.View, seq uint64, r *pb.AnswerReceipt) {
 	}
 }
 
-// citations returns the numbers that a text has in brackets, as in [3] and [1, 2].
+// citations returns the set of bracketed numbers in text, as in [3] and [1, 2].
 func citations(text string) map[int]bool {
 	cited := map[int]bool{}
 	for _, after := range strings.Split(text, "[")[1:] {
@@ -78,7 +79,8 @@ func citations(text string) map[int]bool {
 	return cited
 }
 
-// beforeForgetPerson looks for the answers to an erased person in a group. A talk goes with them as a whole.
+// beforeForgetPerson starts cleaning up a group's answers to an erased user. A direct conversation with an
+// assistant needs no cleanup, because it is deleted entirely.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && conversation.Of(tx).Type == pb.Conversation_GROUP {
 		for first := range receipts.Scan(tx, nil) {
@@ -89,8 +91,9 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// forgetPage treats an answer like a message of its asker, whose question it may repeat. Where it stays, so does its receipt:
-// the messages of others have left for it.
+// forgetPage erases answers as if the erased asker had written them, because they may quote the question.
+// An answer that is kept also keeps its receipt, which records that other users' messages were sent to the
+// model.
 func forgetPage(tx *entity.Tx, req *pb.ForgetAnswersRequest) (*pb.ForgetAnswersResponse, error) {
 	var theirs []pb.AnswerReceiptKey
 	looked := 0

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// maxAsked bounds the open questions of one person, in all conversations and through the AI API.
+	// maxAsked limits a user's open questions across all conversations and the AI API.
 	maxAsked = 16
-	// maxKeptBytes bounds each of the two texts in the record of a question.
+	// maxKeptBytes limits the recorded text of a question, and separately the text of its answer.
 	maxKeptBytes = 4 << 10
-	// openFor is how long a question counts as open if a failure of the server keeps it from being settled.
+	// openFor is the TTL of an open question, in case a crash prevents its outcome from being recorded.
 	openFor = maxAnswerTime + time.Minute
-	// deleteTextsBatch bounds the questions whose texts one Step deletes.
+	// deleteTextsBatch limits how many UseTexts rows one Step deletes.
 	deleteTextsBatch = 200
 )
 
@@ -35,18 +35,18 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	}
 	a := tx.Policy().Assistant(req.Assistant)
 	if a == nil {
-		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
+		return nil, errAssistantNotFound
 	}
 	closeCrashed(tx, req.ServerStartedAt)
 	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.IsMinor(tx)}, 0
 	for key, q := range openQuestions.Scan(tx, nil) {
 		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
-			continue // It was never settled and waits for a sweep, or the clock was far ahead.
+			continue // The row has expired, or was written while the clock was far ahead.
 		}
 		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
-			} else if !user.Consented(tx, askPurpose) { // The server has started again, with another provider.
+			} else if !user.Consented(tx, askPurpose) { // The server restarted with a different provider.
 				resp.Refusal = pb.Generated_NO_CONSENT
 			}
 			return resp, nil
@@ -68,7 +68,7 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	return resp, nil
 }
 
-// closeCrashed ends the questions through the AI API that an earlier run of the server has left open.
+// closeCrashed marks AI API questions left open by an earlier server process as failed.
 func closeCrashed(tx *entity.Tx, serverStartedAt int64) {
 	var crashed []pb.OpenQuestionKey
 	for key, q := range openQuestions.Scan(tx, nil) {
@@ -100,7 +100,8 @@ func questionsLeft(v entity.Viewer) int {
 	return 0
 }
 
-// useGrants returns the grants for a question, and uses up those that are for one. These are made for a question in a conversation.
+// useGrants returns the grants that apply to a question, and consumes the single-use grants among them. AI
+// API requests never use single-use grants.
 func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest) []*pb.Grant {
 	all := slices.DeleteFunc(validGrants(tx), func(g *pb.Grant) bool {
 		return g.Assistant != a.UserId || !slices.Contains(a.Scopes, g.Scope) || req.ConversationId == 0 && !forTools(g, req) ||
@@ -115,12 +116,13 @@ func useGrants(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest)
 	return all
 }
 
-// forTools reports whether a question through the AI API uses a grant. Its tools only read messages.
+// forTools reports whether an AI API request can use g. The API's tools can only read messages.
 func forTools(g *pb.Grant, req *pb.AdmitQuestionRequest) bool {
 	return req.WithTools && !g.Once && (g.Scope == pb.Grant_CONVERSATION || g.Scope == pb.Grant_MESSAGES)
 }
 
-// record counts a question and begins its record. It returns its number, which is the time, unless another one has that.
+// record charges a question to the quota and creates its usage record. It returns the record's number: the
+// current Unix millisecond, incremented until it is unique.
 func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, granted []*pb.Grant) uint64 {
 	now := tx.Now()
 	number := uint64(now.UnixMilli())
@@ -157,7 +159,8 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 
 func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improvePurpose) && !user.IsMinor(v) }
 
-// recordOutcome keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
+// recordOutcome completes a usage record. It stores the texts only for adults who consented before asking,
+// and never for a deleted message or a question in a group.
 func recordOutcome(tx *entity.Tx, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
 	key := useKey(req.Use)
 	q, ok := openQuestions.Get(tx, pb.OpenQuestionKey{Number: req.Use})
@@ -202,7 +205,8 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 	return &pb.ForgetUseTextsResponse{}, nil
 }
 
-// isQuestionOpen tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
+// isQuestionOpen lets the AI API detect a revoked grant or a suspended user. Its answers have no
+// conversation that could abort them.
 func isQuestionOpen(v *entity.View, req *pb.IsQuestionOpenRequest) (*pb.IsQuestionOpenResponse, error) {
 	q, ok := openQuestions.Get(v, pb.OpenQuestionKey{Number: req.Use})
 	return &pb.IsQuestionOpenResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil

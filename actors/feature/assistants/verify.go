@@ -12,14 +12,14 @@ import (
 func check(v *entity.View, report func(sentence string)) {
 	for key, a := range openAnswers.Scan(v, nil) {
 		if !conversation.MessageExists(v, key.Seq) {
-			report(fmt.Sprintf("the answer to message %d is open, and there is no such message", key.Seq))
+			report(fmt.Sprintf("an open answer refers to message %d, which does not exist", key.Seq))
 		}
 		var bytes, last uint32
 		for at, part := range parts.Scan(v, pb.AnswerPartBySeq(key.Seq)) {
 			bytes, last = bytes+uint32(len(part.Text)), at.Offset
 		}
 		if bytes != a.Bytes || last != a.LastPart {
-			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, and its row says %d and %d", key.Seq, bytes, last, a.Bytes, a.LastPart))
+			report(fmt.Sprintf("the answer to message %d has %d bytes and its last part at %d, but its row records %d and %d", key.Seq, bytes, last, a.Bytes, a.LastPart))
 		}
 	}
 	var next pb.AnswerPartKey
@@ -27,22 +27,22 @@ func check(v *entity.View, report func(sentence string)) {
 		if key.Seq != next.Seq {
 			next = pb.AnswerPartKey{Seq: key.Seq}
 			if !openAnswers.Has(v, pb.OpenAnswerKey{Seq: key.Seq}) && !labelAt(v, key.Seq).GetMore() {
-				report(fmt.Sprintf("message %d has the text of an answer, and is neither an open question nor a long answer", key.Seq))
+				report(fmt.Sprintf("message %d has answer text, but is neither an open question nor a long answer", key.Seq))
 			}
 		}
 		if key != next {
-			report(fmt.Sprintf("the text of the answer at message %d has a part at %d, and the one before ends at %d", key.Seq, key.Offset, next.Offset))
+			report(fmt.Sprintf("the text of the answer at message %d has a part at %d, but the previous part ends at %d", key.Seq, key.Offset, next.Offset))
 		}
 		next.Offset = key.Offset + uint32(conversation.UTF16Units(part.Text))
 	}
 	for key := range receipts.Scan(v, nil) {
 		if !openAnswers.Has(v, pb.OpenAnswerKey(key)) && labelAt(v, key.Seq) == nil {
-			report(fmt.Sprintf("message %d has a receipt, and is neither an open question nor an answer", key.Seq))
+			report(fmt.Sprintf("message %d has a receipt, but is neither an open question nor an answer", key.Seq))
 		}
 	}
 }
 
-// labelAt returns the label of a generated message, or nil.
+// labelAt returns the Generated metadata of the message at seq, or nil.
 func labelAt(v *entity.View, seq uint64) *pb.Generated {
 	if !conversation.MessageExists(v, seq) {
 		return nil

@@ -1,5 +1,5 @@
-// Package browsing stores a user's favourite posts and browsing history. Both lists are private and
-// hold only references to posts.
+// Package browsing stores a user's favorite posts and browsing history. Both lists are private and hold
+// only references to posts.
 package browsing
 
 import (
@@ -14,7 +14,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is favourites and browsing records.
+// Feature registers the Favourites and Browsing services.
 var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 	entity.Command(setFavourite),
 	entity.Query(listFavourites),
@@ -26,9 +26,9 @@ var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 }}
 
 var _ = policy.NewDuration("browsing_ttl", 90*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
-	About: "is how long people find a post or a tribe in the list of what they have looked at. 90 d."})
+	About: "is how long a post or tribe stays in a user's browsing history."})
 
-// Each list is returned whole, so it must fit into a frame.
+// The lists are not paginated, so each must fit in one frame.
 const (
 	maxFavourites  = 500
 	maxBrowsed     = 300
@@ -41,10 +41,10 @@ var (
 	paused     = entity.OneRow[pb.BrowsingPaused]()
 )
 
-// requireOwn checks the caller, and the id that they want to store.
+// requireOwn validates the conversation ID and checks that the caller owns this user entity.
 func requireOwn(tx *entity.Tx, conversation uint64) error {
 	if conversation == 0 || conversation >= 1<<entity.NumberBits {
-		return entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe or a page")
+		return entity.ErrFieldInvalid.With("conversation_id", "must be the ID of a tribe or a page")
 	}
 	return user.Claim(tx, tx.Caller().User)
 }
@@ -56,15 +56,15 @@ func setFavourite(tx *entity.Tx, req *pb.SetFavouriteRequest) (*pb.SetFavouriteR
 	key := pb.FavouriteKey{Conversation: req.ConversationId, Post: req.Seq}
 	switch old, had := favourites.Get(tx, key); {
 	case req.Seq == 0 || req.Seq >= 1<<entity.NumberBits:
-		return nil, entity.Errorf(entity.Invalid, "seq must be the seq of a post")
+		return nil, entity.ErrFieldInvalid.With("seq", "must be the seq of a post")
 	case utf8.RuneCountInString(req.Folder) > maxFolderChars || strings.ContainsFunc(req.Folder, unicode.IsControl):
-		return nil, entity.Errorf(entity.Invalid, "the name of a folder has at most %d characters, and no control characters", maxFolderChars)
+		return nil, errInvalidFavoritesFolder.With(maxFolderChars)
 	case req.On == had && (!had || old.Folder == req.Folder):
 		return &pb.SetFavouriteResponse{}, nil // Nothing changes, so there is no event.
 	case !req.On:
 		favourites.Delete(tx, key)
 	case !had && len(user.KeysBeyondLatest(favourites.Scan(tx, nil), maxFavourites-1)) > 0:
-		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d favourites: remove some", maxFavourites)
+		return nil, errTooManyFavorites.With(maxFavourites)
 	default:
 		favourites.Put(tx, key, &pb.Favourite{ConversationId: req.ConversationId, Seq: req.Seq, At: tx.Now().UnixMilli(), Folder: req.Folder})
 	}
@@ -79,13 +79,14 @@ func listFavourites(v *entity.View, _ *pb.ListFavouritesRequest) (*pb.ListFavour
 	return &pb.ListFavouritesResponse{Favourites: user.LatestFirst(favourites.Scan(v, nil))}, nil
 }
 
-// record emits no event, and has no request id: both would outlast the record when the person deletes it.
+// record emits no event and uses no request ID, because either would leave a trace after the user deletes
+// the entry.
 func record(tx *entity.Tx, req *pb.RecordBrowsingRequest) (*pb.RecordBrowsingResponse, error) {
 	if err := requireOwn(tx, req.ConversationId); err != nil {
 		return nil, err
 	}
 	if req.Seq >= 1<<entity.NumberBits {
-		return nil, entity.Errorf(entity.Invalid, "seq must be the seq of a post, or 0")
+		return nil, entity.ErrFieldInvalid.With("seq", "must be the seq of a post, or 0")
 	}
 	if paused.Has(tx) {
 		return &pb.RecordBrowsingResponse{}, nil

@@ -12,14 +12,14 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is catching up.
+// Feature registers the Catchup service.
 var Feature = entity.Feature{Name: "catchup", Parts: []entity.Part{
 	entity.Query(missed),
 	entity.Query(overview),
 }, SimHints: entity.SimHints{Values: map[string][]string{"from": {"0", "1"}, "since": {"0"}}}}
 
 const (
-	// The highlights of one conversation. More than 20 would be a second history.
+	// Highlights per conversation. More than 20 would no longer be a summary.
 	defaultHighlights = 7
 	maxHighlights     = 20
 	// An overview fills about two screens.
@@ -35,17 +35,17 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	from := req.From
 	switch {
 	case req.Since < 0 || req.Since != 0 && from != 0:
-		return nil, entity.Errorf(entity.Invalid, "a stretch begins either at a seq or at a time after 1970")
+		return nil, entity.ErrFieldInvalid.With("since", "must not be negative or combined with from")
 	case req.Since != 0:
 		from = v.FirstSince(req.Since)
 	case from != 0:
-	case me.Role == pb.Role_ROLE_UNSPECIFIED: // Nothing is unreadDialog for somebody who has left.
+	case me.Role == pb.Role_ROLE_UNSPECIFIED: // A former member has no unread messages.
 		return &pb.MissedResponse{ConversationId: v.Self().ID}, nil
 	default:
 		from = conversation.ReadPosition(v, me).Seq + 1
 	}
 	s := &logRange{v: v, me: me, scope: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
-	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.
+	v.Unlimited(s.read) // Hitting a policy limit would leak information about hidden posts.
 	return s.summarize(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
 }
 
@@ -64,7 +64,7 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 	slices.SortStableFunc(all, func(a, b unreadDialog) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
 	resp := &pb.MissedOverviewResponse{Others: uint32(max(0, len(all)-overviewDialogs))}
 	for _, d := range all[:min(len(all), overviewDialogs)] {
-		// After an error the user is no longer a member, or the conversation is damaged. The others can be shown.
+		// An error means that the user has left or the conversation is damaged. Skip it and show the rest.
 		if m, _ := entity.Ask[*pb.MissedResponse](v, &pb.MissedRequest{ConversationId: d.id, Limit: overviewHighlights}); len(m.GetHighlights()) > 0 {
 			resp.Dialogs = append(resp.Dialogs, m)
 		}
@@ -72,7 +72,8 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 	return resp, nil
 }
 
-// unreadDialogs looks at as many dialogs as one request may, which is all of them for almost every user.
+// unreadDialogs returns the dialogs with unread messages. It stops at the request's read budget, which
+// covers all dialogs for almost every user.
 func unreadDialogs(v *entity.View) (all []unreadDialog) {
 	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 2
 	for key, d := range user.Dialogs.Scan(v, nil) {
@@ -82,7 +83,7 @@ func unreadDialogs(v *entity.View) (all []unreadDialog) {
 		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
 			continue
 		}
-		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true}) // After an error nothing is unread.
+		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true}) // On error, treat the dialog as read.
 		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
 		case seen.GetMentions() > 0:
 			all = append(all, unreadDialog{key.Conversation, 2, seen.At})

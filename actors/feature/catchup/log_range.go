@@ -9,12 +9,14 @@ import (
 )
 
 const (
-	// maxMessages bounds the latest messages that are read. For a post its author and its comments are asked, too.
+	// maxMessages and maxPosts limit the scan. Posts cost more, because each needs a query to its author
+	// and to its thread.
 	maxMessages = 500
 	maxPosts    = 200
-	// maxBytes ends the reading of long ones earlier. Usual messages have a twentieth of it.
+	// maxBytes stops the scan early if the messages are long. A typical scan uses about 5% of it.
 	maxBytes = 1 << 20
-	// Before them, so many rows of mentions are read, and so many of the caller's are taken.
+	// In the older part of the range, at most maxMentionRows rows are scanned to find at most maxEarlier
+	// mentions of the caller.
 	maxMentionRows = 2000
 	maxEarlier     = maxHighlights
 )
@@ -27,21 +29,21 @@ type logRange struct {
 	scope entity.ReadScope
 	from  uint64
 
-	messages []*message // of others, the latest first
-	earlier  []*message // mentions and pins from before those
+	messages []*message // other users' messages, newest first
+	earlier  []*message // older mentions and pins
 	partial  bool
 	bySeq    map[uint64]*message
-	blocked  map[string]bool // by the caller
+	blocked  map[string]bool // caches whether the caller has blocked each author
 }
 
-// A message has what is known of one, apart from its words.
+// message is a candidate highlight with its ranking signals.
 type message struct {
 	*entity.Event
 	sent      *pb.MessageSent
 	reasons   []pb.Highlight_Reason
 	replies   uint32
 	reactions uint32
-	answered  bool // in a direct conversation: the caller has written since
+	answered  bool // whether the caller wrote a later message; direct conversations only
 	score     int
 }
 
@@ -50,7 +52,7 @@ func (s *logRange) read() {
 	if s.partial {
 		s.readMentions(first)
 	}
-	for key, pin := range conversation.Pins.Scan(s.v, nil) { // There are few.
+	for key, pin := range conversation.Pins.Scan(s.v, nil) { // A conversation has few pins, so a full scan is cheap.
 		if pin.Seq >= s.from && pin.By != s.me.Number && s.scope.Covers(pin.Seq) {
 			s.include(key.Seq).addReason(pb.Highlight_PINNED)
 		}
@@ -60,7 +62,7 @@ func (s *logRange) read() {
 	}
 }
 
-// readLatest returns the first seq that it has looked at.
+// readLatest scans the range backward until it reaches a limit, and returns the lowest seq scanned.
 func (s *logRange) readLatest() (first uint64) {
 	left, room, wrote, replies := maxMessages, maxBytes, false, map[uint64]uint32{}
 	if conversation.HasPosts(s.v) {
@@ -100,7 +102,7 @@ func (s *logRange) readLatest() (first uint64) {
 	return first
 }
 
-// readMentions finds the messages before a seq that mention the caller.
+// readMentions adds the older messages that mention the caller, scanning backward from the given seq.
 func (s *logRange) readMentions(before uint64) {
 	left := maxMentionRows
 	for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
@@ -113,7 +115,8 @@ func (s *logRange) readMentions(before uint64) {
 	}
 }
 
-// include returns a message that may be older than the latest ones, or nil.
+// include returns the candidate at seq, adding it to s.earlier if it is new. It returns nil if the message
+// is hidden from the caller.
 func (s *logRange) include(seq uint64) *message {
 	if m := s.bySeq[seq]; m != nil {
 		return m
@@ -125,7 +128,7 @@ func (s *logRange) include(seq uint64) *message {
 	return m
 }
 
-// open returns a message as History would show it, or nil if it is not for the caller.
+// open returns a message as History would show it, or nil if it is hidden from the caller.
 func (s *logRange) open(e *entity.Event) *message {
 	if e == nil || !s.scope.Allows(e.Seq) {
 		return nil
@@ -138,7 +141,7 @@ func (s *logRange) open(e *entity.Event) *message {
 	return &message{Event: e, sent: sent}
 }
 
-// hasBlocked reports whether the caller has blocked an author. Without an answer they may have.
+// hasBlocked reports whether the caller has blocked author. It returns true if the query fails.
 func (s *logRange) hasBlocked(author string) bool {
 	yes, known := s.blocked[author]
 	if !known && author != "" && author != s.me.UserId {
@@ -149,7 +152,7 @@ func (s *logRange) hasBlocked(author string) bool {
 	return yes
 }
 
-// examine adds what the rows about a message say.
+// examine collects the ranking signals for m, such as mentions, replies and reactions.
 func (s *logRange) examine(m *message) {
 	if slices.Contains(conversation.MentionedUsers(m.sent), s.me.UserId) {
 		m.addReason(pb.Highlight_MENTIONS_YOU)
@@ -167,17 +170,17 @@ func (s *logRange) examine(m *message) {
 			m.reactions += r.Count
 		}
 	}
-	if s.me.Role == pb.Role_ROLE_UNSPECIFIED || !conversation.HasPosts(s.v) { // Who has left does not learn what has become of a post.
+	if s.me.Role == pb.Role_ROLE_UNSPECIFIED || !conversation.HasPosts(s.v) { // Former members must not see later activity on a post.
 		return
 	}
 	if g, _ := conversation.Meetups.Get(s.v, pb.MeetupKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
 		m.addReason(pb.Highlight_MEETUP)
 	}
-	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
+	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // Keep the post even if its thread is damaged.
 	m.replies += thread.GetTotal()
 }
 
-// addReason adds a reason to a message, which may be nil.
+// addReason does nothing if m is nil.
 func (m *message) addReason(reason pb.Highlight_Reason) {
 	if m != nil {
 		m.reasons = append(m.reasons, reason)

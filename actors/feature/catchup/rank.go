@@ -12,20 +12,21 @@ import (
 const (
 	maxWriters = 8
 	maxTopics  = 5
-	// minSignalCount is the least number of replies, of reactions, or of topics in a message that is a reason.
+	// minSignalCount is the number of replies, reactions or topic words that a message needs to earn the
+	// corresponding reason.
 	minSignalCount = 2
-	// With fewer highlights than minHighlights, the latest messages are added.
+	// A summary is padded with recent messages until it has minHighlights highlights.
 	minHighlights = 3
 )
 
-// summarize returns what the stretch comes to.
+// summarize ranks the candidates and returns a summary with at most limit highlights.
 func (s *logRange) summarize(limit int) *pb.MissedResponse {
 	resp := &pb.MissedResponse{ConversationId: s.v.Self().ID, Messages: uint32(len(s.messages)), Partial: s.partial, Writers: s.writers()}
 	all := slices.Concat(s.messages, s.earlier)
 	var topics text.Topics
 	for i, m := range all {
 		gist := topics.Add(conversation.PersistentText(m.sent.Content))
-		// In a channel nobody can answer, and the question of a poll is answered by votes.
+		// Skip channels, where subscribers cannot reply, and polls, which are answered by votes.
 		if gist.IsQuestion && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
 			m.addReason(pb.Highlight_UNANSWERED)
 		}
@@ -64,8 +65,9 @@ func (s *logRange) writers() (all []*pb.MissedWriter) {
 	return all[:min(len(all), maxWriters)]
 }
 
-// computeScore gives a message its last reasons and its score. What is meant for the reader counts most, then what others have singled
-// out. What an author can do alone, with a question mark or a time, counts least.
+// computeScore adds the count-based reasons to m and scores it. Mentions of the reader and replies to them
+// weigh most, followed by attention from other members. Signals that the author controls, such as a
+// question mark, weigh least.
 func (m *message) computeScore(topics int) {
 	if m.replies >= minSignalCount {
 		m.addReason(pb.Highlight_DISCUSSED)
@@ -77,7 +79,7 @@ func (m *message) computeScore(topics int) {
 		m.addReason(pb.Highlight_ON_TOPIC)
 	}
 	slices.Sort(m.reasons)
-	const enough = 10 // replies or reactions
+	const enough = 10 // further replies or reactions do not raise the score
 	for _, reason := range m.reasons {
 		m.score += [...]int{
 			pb.Highlight_MENTIONS_YOU: 200, pb.Highlight_REPLIES_TO_YOU: 150, pb.Highlight_PINNED: 60, pb.Highlight_MEETUP: 50, pb.Highlight_POLL: 40,
@@ -87,7 +89,8 @@ func (m *message) computeScore(topics int) {
 	}
 }
 
-// pick returns the best messages. Each one lowers the others of its author by a third, so that nobody can fill the list.
+// pick returns the highest-scoring messages. Each pick lowers the scores of its author's other messages by
+// a third, so that one author cannot dominate the list.
 func pick(all []*message, limit int) (best []*message) {
 	for len(best) < limit && len(all) > 0 {
 		m := slices.MaxFunc(all, func(a, b *message) int { return cmp.Or(a.score-b.score, cmp.Compare(a.Seq, b.Seq)) })

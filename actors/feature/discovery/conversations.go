@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-// listingOf returns the listing of this tribe or channel, or nil if it is not to be found.
+// listingOf returns the listing of this tribe or channel, or nil if it is not discoverable.
 func listingOf(v entity.Viewer) *listing {
 	info := conversation.Of(v)
 	l := &listing{name: info.GetName(), members: info.GetMembers()}
@@ -50,10 +50,10 @@ func listingAt(v entity.Viewer, seq uint64) *listing {
 func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, error) {
 	l := listingAt(v, req.Seq)
 	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Filter) || !isDiscoverable(v, l.holder) || l.host != "" && !isDiscoverable(v, l.host) {
-		return nil, errNotListed()
+		return nil, errListingNotFound
 	}
 	if v.Caller().IsAnonymous() && !conversation.HasPublicPage(v) {
-		return nil, errNotListed()
+		return nil, errListingNotFound
 	}
 	if req.Seq != 0 {
 		return showMeetup(v, req.Seq, l)
@@ -65,7 +65,8 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, err
 	return found, nil
 }
 
-// isDiscoverable reports whether strangers may be led to what somebody answers for.
+// isDiscoverable reports whether content owned by holder may appear in results. Content of minors and
+// suspended users may not.
 func isDiscoverable(v *entity.View, holder string) bool {
 	they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: holder})
 	return err == nil && !they.Minor && !they.Suspended
@@ -78,7 +79,7 @@ func review(tx *entity.Tx, req *pb.ReviewListingsRequest) (*pb.ReviewListingsRes
 	}
 	switch {
 	case len(seqs) < reviewBatch:
-	case req.Through == 0: // It takes the place of an earlier walk.
+	case req.Through == 0: // The timer replaces any earlier full scan.
 		tx.TellAtAnonymous(nil, tx.Now().Add(reviewPause), &pb.ReviewListingsRequest{After: seqs[len(seqs)-1]})
 	default:
 		tx.Continue(&pb.ReviewListingsRequest{After: seqs[len(seqs)-1], Through: req.Through})
@@ -86,7 +87,8 @@ func review(tx *entity.Tx, req *pb.ReviewListingsRequest) (*pb.ReviewListingsRes
 	return &pb.ReviewListingsResponse{}, reindexNow(tx, req)
 }
 
-// beforeCreateTribe leaves the work to the next Step, because a tribe has no settings yet at its first event.
+// beforeCreateTribe defers indexing to the next Step, because a tribe's settings are not yet stored when
+// its first event is emitted.
 func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	if isListed(req.Visibility) {
 		tx.Continue(&pb.ReviewListingsRequest{})
@@ -94,7 +96,7 @@ func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	return nil
 }
 
-// reindexNow runs after an event that is emitted when the rows have changed.
+// reindexNow updates the listing immediately. Use it for events that are emitted after the rows change.
 func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
 		publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID}, listingOf(tx))
@@ -102,7 +104,7 @@ func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 	return nil
 }
 
-// reindexLater runs before the rows change, so it leaves the work to the next Step.
+// reindexLater updates the listing in the next Step. Use it for hooks that run before the rows change.
 func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
 	if indexed.Has(tx, pb.DirectoryListingKey{}) {
 		tx.Continue(&pb.ReviewListingsRequest{})
@@ -110,7 +112,8 @@ func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-// beforeMemberChange runs before somebody comes or goes. So a rank is one member late, and most joins cost only this look.
+// beforeMemberChange reindexes the conversation if its rank is stale. It runs before the member count
+// changes, so the rank lags by one member, but most joins cost only one read.
 func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
 	if row, ok := indexed.Get(tx, pb.DirectoryListingKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
 		tx.Continue(&pb.ReviewListingsRequest{})
@@ -118,7 +121,7 @@ func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-// beforeMemberExit is beforeMemberChange for somebody who may be the last member.
+// beforeMemberExit is like beforeMemberChange, but also reindexes when the last member leaves.
 func beforeMemberExit[M entity.Message](tx *entity.Tx, req M) error {
 	if conversation.Of(tx).GetMembers() == 1 {
 		return reindexLater(tx, req)

@@ -11,33 +11,36 @@ import (
 	"kith/actors/policy"
 )
 
-// The directory is divided by what is listed, and not by words: a change is then one tell instead of one for each word, a shard
-// can compare several keys itself, and no word makes a shard busy. A search reads all shards, and waits for none of them.
+// The directory is sharded by listing, not by word. An update therefore takes one tell, each shard can
+// intersect keys locally, and a popular word creates no hot shard. A search queries all shards without
+// blocking on any of them.
 
 const (
-	// directoryShards is their number. Entries would have to move if it changed.
+	// directoryShards cannot change without migrating the existing entries.
 	directoryShards = 16
-	// maxScanned bounds the entries of one kind that a search looks at on one shard.
+	// maxScanned limits the entries that a search scans per kind and shard.
 	maxScanned = 64
-	// rankShift is where the rank begins in a place. The bits below it are the number of the entry.
+	// rankShift is the bit offset of the rank in a sort position (Place). The lower bits hold the entry
+	// number.
 	rankShift = 56
-	// minuteShift is the same for the minute in a list by time. Only the end of that number fits below it.
+	// minuteShift is the bit offset of the start minute in a time-ordered sort position. Only the low bits
+	// of the entry number fit below it.
 	minuteShift = 34
 )
 
 var maxListed = policy.NewInt("listed_per_person", 20, policy.Setting[int]{Unit: "listings", Min: 1, Max: 1000,
-	About: "bounds the tribes, the channels and the meetups of one person that strangers can find, each kind by itself. " +
-		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
+	About: "limits how many tribes, channels and meetups of each kind one user can have in public search, to discourage spam. Items over the limit still work, and are listed on their next change if there is room."})
 
 var (
 	entries = entity.TableBy[pb.DirectoryEntryKey]()
 	keyed   = entity.TableBy[pb.KeyedEntryKey]()
 )
 
-// shardName has a space, which keeps it apart from usernames.
+// shardName returns a shard's entity name. The space prevents collisions with usernames.
 func shardName(shard uint32) string { return fmt.Sprint("shard ", shard) }
 
-// listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a meetup, by time.
+// listsOf returns the index rows for entry, which may be nil. The rank-ordered rows come first, followed
+// by a meetup's time-ordered rows.
 func listsOf(key pb.DirectoryEntryKey, entry *pb.DirectoryEntry) (rows []pb.KeyedEntryKey) {
 	for _, hash := range entry.GetKeys() {
 		rows = append(rows, pb.KeyedEntryKey{Hash: hash, Place: uint64(entry.Rank)<<rankShift | key.Entry})
@@ -50,7 +53,7 @@ func listsOf(key pb.DirectoryEntryKey, entry *pb.DirectoryEntry) (rows []pb.Keye
 	return rows
 }
 
-// timed returns the hash of a key's list by time.
+// timed returns the hash under which a key's time-ordered list is stored.
 func timed(hash uint64) uint64 { return ^hash }
 
 func entryAt(place uint64) pb.DirectoryEntryKey {
@@ -96,7 +99,7 @@ func updateDirectory(tx *entity.Tx, req *pb.UpdateDirectoryRequest) (*pb.UpdateD
 	return &pb.UpdateDirectoryResponse{}, nil
 }
 
-// isFull reports whether a holder has as many entries as they may.
+// isFull reports whether holder has reached the listed_per_person limit.
 func isFull(tx *entity.Tx, holder uint64) bool {
 	left := maxListed.Of(tx)
 	for range keyed.Scan(tx, pb.KeyedEntryByHash(holder)) {
@@ -131,17 +134,17 @@ func scanDirectory(v *entity.View, req *pb.ScanDirectoryRequest) (*pb.ScanDirect
 	return resp, nil
 }
 
-// check compares the lists of a shard with its entries.
+// check verifies that a shard's index rows match its entries.
 func check(v *entity.View, report func(sentence string)) {
 	rows := 0
 	for key, entry := range entries.Scan(v, nil) {
 		for _, row := range listsOf(key, entry) {
 			if rows++; !keyed.Has(v, row) {
-				report(fmt.Sprintf("entry %d of the directory is missing in a list", key.Entry))
+				report(fmt.Sprintf("directory entry %d is missing an index row", key.Entry))
 			}
 		}
 	}
 	if keyed.Count(v, nil) > rows {
-		report("a list of the directory has an entry that does not belong there")
+		report("the directory has an index row without a matching entry")
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is discovery and recommendations.
+// Feature registers the Discovery service and the hooks that maintain its directory.
 var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Command(find),
 	entity.Query(collect),
@@ -43,7 +43,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.After(postChanged[*pb.MessageRevoked]),
 	entity.After(reindexLater[*pb.GroupDissolved]),
 	entity.Before(reindexLater[*pb.ForgetPersonRequest]),
-	entity.Before(beforeMemberChange[*pb.JoinRequest]), // In a channel or a large tribe no event says that somebody has come.
+	entity.Before(beforeMemberChange[*pb.JoinRequest]), // Channels and large tribes emit no event for a join.
 	entity.Before(beforeMemberChange[*pb.InviteRequest]),
 	entity.Before(beforeMemberChange[*pb.DecideJoinRequestRequest]),
 	entity.Before(beforeMemberExit[*pb.LeaveRequest]),
@@ -70,18 +70,17 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 
 var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
-	About: "lets strangers search for listed tribes, open channels, public meetups and listed pages, and get recommendations. It also lists the public pages for search engines. " +
-		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
+	About: "enables recommendations and public search for listed tribes, open channels, public meetups and listed pages. It also lists public pages for search engines. " +
+		"Items created or changed while it is off are indexed on their next change. It is off in the easemob profile, whose apps provide their own discovery."})
 
 var perMinute = policy.NewInt("discoveries_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
 	Profiles: map[string]int{"bench": 100_000},
-	About: "bounds how often one person looks for tribes, channels, meetups and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
-		"30: enough for a person, and slow for whoever copies the directory."})
+	About:    "limits a user's public searches and recommendation requests per minute, to slow down scraping. Up to half of them can be sent in a burst."})
 
 const (
 	// maxFound is the number of results in a page.
 	maxFound = 20
-	// readBatch bounds the hits that a page reads from their owners.
+	// readBatch limits how many hits are loaded from their entities for one page.
 	readBatch = 2 * maxFound
 )
 
@@ -90,7 +89,7 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 		return nil, err
 	}
 	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.DiscoveryItem_MEETUP || req.Kind == pb.DiscoveryItem_PAGE) {
-		return nil, entity.Errorf(entity.Denied, "only adults can look for meetups, for pages, or in an area")
+		return nil, errDiscoveryAdultsOnly
 	}
 	spend(tx)
 	return entity.Ask[*pb.DiscoverResponse](tx, &pb.CollectDiscoveredRequest{Filter: req, Minor: user.IsMinor(tx)})
@@ -98,18 +97,20 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 
 func requireOffered(tx *entity.Tx) error {
 	if !enabled.Of(tx) {
-		return entity.Errorf(entity.Unsupported, "discovery is not offered here")
+		return errDiscoveryDisabled
 	}
 	return user.RequireSelf(tx)
 }
 
-// spend divides the limit between the burst and the rate, because the first minute after a rest has both.
+// spend charges one request to the rate limit. It splits the limit between burst and refill rate, because
+// an idle user can use both within one minute.
 func spend(tx *entity.Tx) {
 	most := perMinute.Of(tx)
-	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most-most/2), Burst: max(1, most/2), Refusal: "you have searched very often; wait a few seconds"})
+	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most-most/2), Burst: max(1, most/2), Err: errDiscoveryRateLimited})
 }
 
-// collect goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
+// collect pages through entries by sort position, which is derived from a keyed hash. The cursor of a full
+// page points to its last result, never to a hidden hit.
 func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResponse, error) {
 	s, err := parseQuery(req.Filter)
 	if err != nil {
@@ -117,22 +118,22 @@ func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResp
 	}
 	after, ok := entity.SplitCursor(cmp.Or(s.GetCursor(), "0"), 1)
 	if !ok {
-		return nil, entity.InvalidCursor()
+		return nil, entity.ErrInvalidCursor
 	}
 	kinds := []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_CHANNEL, pb.DiscoveryItem_MEETUP, pb.DiscoveryItem_PAGE}
 	switch {
 	case v.Caller().IsAnonymous() && (!enabled.Of(v) || !conversation.PublicPagesEnabled(v)):
-		return nil, errNotListed()
+		return nil, errListingNotFound
 	case v.Caller().IsAnonymous():
 		kinds = kinds[:1]
 	case req.Minor:
 		kinds = kinds[:2]
-	case s.isEmpty(): // There is no list of all people.
+	case s.isEmpty(): // Omit pages, so that callers cannot list all users.
 		kinds = kinds[:3]
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind pb.DiscoveryItem_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
 	var resp *pb.DiscoverResponse
-	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readBatch bounds it, at more queries than the smallest policy has.
+	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readBatch limits the work, which can exceed the smallest policy's budget.
 	return resp, nil
 }
 
@@ -156,7 +157,8 @@ func pageOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 	return resp
 }
 
-// hitsOf returns the first hits of all shards after a place, and the place after which there may be more, or 0.
+// hitsOf merges the hits of all shards and returns up to limit hits after the given position. through is
+// the position at which to resume, or 0 at the end.
 func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint64, limit int) (hits []*pb.DirectoryHit, through uint64) {
 	var each []*pb.DirectoryKeys
 	for _, kind := range kinds {
@@ -164,12 +166,12 @@ func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 	}
 	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.DiscoveryItem_MEETUP
 	for shard := range uint32(directoryShards) {
-		// What is on a damaged shard is not found.
+		// Skip a damaged shard.
 		said, _ := entity.Ask[*pb.ScanDirectoryResponse](v, &pb.ScanDirectoryRequest{Shard: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.DirectoryHit) int { return cmp.Compare(a.Place, b.Place) })
-	hits = slices.CompactFunc(hits, func(a, b *pb.DirectoryHit) bool { return a.Place == b.Place }) // It is moving to another shard.
+	hits = slices.CompactFunc(hits, func(a, b *pb.DirectoryHit) bool { return a.Place == b.Place }) // An entry appears twice while it moves between shards.
 	if hits = slices.DeleteFunc(hits, func(hit *pb.DirectoryHit) bool { return hit.Place > end }); len(hits) > limit {
 		return hits[:limit], hits[limit-1].Place
 	}
@@ -179,14 +181,12 @@ func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 	return hits, end
 }
 
-// read returns a hit as its owner shows it to the caller, or nil.
+// read loads a hit from its entity. It returns nil if the caller may not see the item.
 func read(v *entity.View, what *pb.DirectoryRef, s *pb.DiscoverRequest) *pb.DiscoveryItem {
 	var ask entity.Message = &pb.ShowDiscoveredRequest{ConversationId: what.ConversationId, Seq: what.Seq, Filter: s}
 	if what.User != 0 {
 		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Filter: s}
 	}
-	found, _ := entity.Ask[*pb.DiscoveryItem](v, ask) // An error says that it is not for them.
+	found, _ := entity.Ask[*pb.DiscoveryItem](v, ask) // An error means that the item is hidden.
 	return found
 }
-
-func errNotListed() error { return entity.Errorf(entity.NotFound, "this is not to be found") }

@@ -14,36 +14,39 @@ import (
 )
 
 const (
-	// maxKeys bounds the keys of a listing: about a hundred words. To replace all of them fits into the smallest Step.
+	// maxKeys limits a listing to about 100 words, so that replacing all its keys fits in the smallest
+	// Step budget.
 	maxKeys = 300
-	// maxTimedKeys is the same for a meetup, whose keys have two lists each.
+	// maxTimedKeys limits the keys of a meetup, which needs two index rows per key.
 	maxTimedKeys = 240
-	// maxQueryKeys bounds the words that are looked up. The others are only compared with the hits.
+	// maxQueryKeys limits the search terms that are looked up in the index. Additional terms only filter
+	// the hits.
 	maxQueryKeys = 4
-	// maxTagBytes bounds the tag of a request. Those of tribes have 30 characters.
+	// maxTagBytes limits the tag in a request. It fits the longest tribe tag, 30 characters.
 	maxTagBytes = 120
-	// shownChars is how much of a description a result has.
+	// shownChars is the length to which descriptions are truncated in results.
 	shownChars = 200
 )
 
-// A listing is what strangers may know of something now.
+// listing is the current public information about a discoverable item.
 type listing struct {
 	kind    pb.DiscoveryItem_Kind
-	holder  string // user id of whoever answers for it
-	host    string // of a meetup: that of the owner of its tribe
+	holder  string // the owner's user ID
+	host    string // for a meetup, the user ID of the tribe's owner
 	members uint32
 	name    string
 	text    string
 	tags    []string
 	area    string
-	minute  uint32 // of a meetup: when its next date begins, since 1970
+	minute  uint32 // for a meetup, the start of its next date in Unix minutes
 }
 
-// rankOf orders results: the rank falls by one each time that the members have become four times as many. So whoever makes many
-// things that nobody joins stays behind all that people have joined.
+// rankOf returns a sort rank, lowest first, that drops by one each time the member count quadruples.
+// Mass-created listings without members therefore sort last.
 func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, members)))/2 + 1 }
 
-// keys returns where a listing belongs, which may be nil. All of one holder are on one shard, which can count them.
+// keys returns the shard and index keys for l, which may be nil. All of a holder's listings share one
+// shard, so that the shard can enforce the per-user limit.
 func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 	if l == nil || !enabled.Of(v) {
 		return &pb.DirectoryKeys{}
@@ -66,7 +69,7 @@ func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 		add("tag", normalizeTag(tag))
 	}
 	var terms text.Terms
-	for word := range strings.FieldsSeq(l.words()) { // Word by word, so that the limit keeps all spellings of the name.
+	for word := range strings.FieldsSeq(l.words()) { // Index in order, so that every spelling of the name fits within the limit.
 		terms.SplitAndJoin(word)
 		for i := 0; i < terms.Len() && len(all) < most; i++ {
 			for _, begun := range prefixes(terms.At(i), terms.Unspaced(i)) {
@@ -79,12 +82,13 @@ func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 
 func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
 
-// keyOf returns a keyed hash, so that no shard has words.
+// keyOf returns the index key for text. It is a keyed hash, so that shards store no plaintext.
 func keyOf(v entity.Viewer, kind pb.DiscoveryItem_Kind, sort, text string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("discovery", kind.String(), sort, text))
 }
 
-// districtsAround returns the district of an area and those next to it. So a search looks up one key, and has no border next to the searcher.
+// districtsAround returns the district that contains area, followed by its neighbors. Indexing a listing
+// under all of them lets a single lookup find results across district borders.
 func districtsAround(area string) []geo.Area {
 	if a, ok := geo.Parse(area); ok {
 		return a.Parent(geo.Coarsest).WithNeighbours()
@@ -92,7 +96,7 @@ func districtsAround(area string) []geo.Area {
 	return nil
 }
 
-// normalizeTag returns a tag as it is compared.
+// normalizeTag returns the canonical form of tag for comparison.
 func normalizeTag(tag string) (plain string) {
 	var terms text.Terms
 	terms.Split(tag)
@@ -102,7 +106,8 @@ func normalizeTag(tag string) (plain string) {
 	return plain
 }
 
-// prefixes returns those beginnings of a term that have keys, the longest last. A word is looked up by the longest of its own.
+// prefixes returns the indexed prefixes of term, shortest first. A search looks up a word by its longest
+// indexed prefix.
 func prefixes(term []byte, unspaced bool) (all []string) {
 	runes := []rune(string(term))
 	for _, n := range [...]int{1, 2, 3, 5} {
@@ -113,7 +118,7 @@ func prefixes(term []byte, unspaced bool) (all []string) {
 	return all
 }
 
-// has reports whether a listing has all that a request names.
+// has reports whether l matches every filter in req.
 func (l *listing) has(req *pb.DiscoverRequest) bool {
 	s, err := parseQuery(req)
 	if err != nil {
@@ -124,7 +129,7 @@ func (l *listing) has(req *pb.DiscoverRequest) bool {
 		(s.district == 0 || slices.Contains(districtsAround(l.area), s.district))
 }
 
-// shown returns the part of a result that tribes and channels have.
+// shown returns a search result with the fields common to tribes and channels.
 func (l *listing) shown() *pb.DiscoveryItem {
 	found := &pb.DiscoveryItem{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
 	if runes := []rune(l.text); len(runes) > shownChars {
@@ -147,35 +152,35 @@ func parseQuery(req *pb.DiscoverRequest) (*query, error) {
 		return nil, err
 	}
 	if len(req.GetTag()) > maxTagBytes {
-		return nil, entity.Errorf(entity.TooLarge, "no tag is so long")
+		return nil, entity.ErrFieldTooLarge.With("tag", maxTagBytes)
 	}
 	district, err := parseDistrict(req.GetDistrict())
 	s := &query{req, phrases, normalizeTag(req.GetTag()), district}
 	switch {
 	case req.GetWords() != "" && len(phrases.Words()) == 0, req.GetTag() != "" && s.tag == "":
-		return nil, entity.Errorf(entity.Invalid, "a word or a tag needs a letter, a digit or a symbol")
+		return nil, errDiscoveryQueryEmpty
 	case err != nil:
 		return nil, err
 	case req.GetKind() < 0 || req.GetKind() > pb.DiscoveryItem_PAGE:
-		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, meetups and pages can be found")
+		return nil, entity.ErrFieldInvalid.With("kind", "must be TRIBE, CHANNEL, MEETUP or PAGE")
 	case req.GetKind() == pb.DiscoveryItem_PAGE && s.isEmpty():
-		return nil, entity.Errorf(entity.Invalid, "pages are found only by words, a tag or a district")
+		return nil, errPageSearchFilterRequired
 	}
 	return s, nil
 }
 
-// parseDistrict returns 0 for an empty one.
+// parseDistrict parses an H3 cell at district resolution. It returns 0 for an empty string.
 func parseDistrict(cell string) (geo.Area, error) {
 	district, isArea := geo.Parse(cell)
 	if cell != "" && (!isArea || district.Res() != geo.Coarsest) {
-		return 0, entity.Errorf(entity.Invalid, "district must be an H3 cell of resolution %d", geo.Coarsest)
+		return 0, entity.ErrFieldInvalid.With("district", fmt.Sprintf("must be an H3 cell of resolution %d", geo.Coarsest))
 	}
 	return district, nil
 }
 
 func (s *query) isEmpty() bool { return s.GetWords() == "" && s.tag == "" && s.district == 0 }
 
-// keys returns the keys that a hit of a kind must have, first those that are probably rare.
+// keys returns the index keys that a hit of the given kind must have, with the most selective first.
 func (s *query) keys(v entity.Viewer, kind pb.DiscoveryItem_Kind) (all []uint64) {
 	if s.district != 0 {
 		all = append(all, keyOf(v, kind, "district", s.district.String()))
@@ -197,7 +202,8 @@ func (s *query) keys(v entity.Viewer, kind pb.DiscoveryItem_Kind) (all []uint64)
 
 var indexed = entity.TableBy[pb.DirectoryListingKey]()
 
-// publishListing tells the directory if the listing of something in this entity has changed. l is nil if it is not to be found.
+// publishListing notifies the directory if the listing of an item in this entity has changed. A nil l
+// removes the listing.
 func publishListing(tx *entity.Tx, what *pb.DirectoryRef, l *listing) {
 	key, keys, row := pb.DirectoryListingKey{Post: what.Seq}, l.keys(tx), &pb.DirectoryListing{}
 	if len(keys.Keys) > 0 {

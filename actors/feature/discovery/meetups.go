@@ -10,14 +10,16 @@ import (
 	"kith/actors/pb"
 )
 
-// reviewBatch is the number of meetups that one Step looks at. Each has up to maxTimedKeys hashes.
+// reviewBatch is the number of meetups that one Step reindexes. Each needs up to maxTimedKeys hashes.
 const reviewBatch = 20
 
-// reviewPause is the time until the next ones. Nobody is charged for that work, and one person can have it done in each of their tribes.
+// reviewPause is the delay between batches. It throttles reindexing, which is not charged to any user and
+// which one user can trigger in every tribe they own.
 const reviewPause = 10 * time.Second
 
-// meetupListing returns the listing of the meetup at a seq, or nil unless it is public and still to come. It has the tags of
-// its tribe, its home unless it has an area of its own, and its rank only if an admin has announced it: anybody can join the largest tribe.
+// meetupListing returns the listing of the meetup at seq, or nil unless it is public and has not ended. A
+// meetup inherits its tribe's tags and, by default, its area. It inherits the tribe's rank only if an
+// admin created it, because anyone could join a large tribe to boost a meetup.
 func meetupListing(v entity.Viewer, seq uint64) *listing {
 	g, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.MessageExists(v, seq) {
@@ -50,7 +52,7 @@ func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.DiscoveryItem, erro
 	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_MEETUP, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Meetup: g}, nil
 }
 
-// postChanged runs after an event about a post, which may be a meetup.
+// postChanged reindexes the post that e refers to, in case it is a meetup.
 func postChanged[E interface {
 	entity.Message
 	GetSeq() uint64
@@ -65,7 +67,7 @@ func indexMeetup(tx *entity.Tx, seq uint64) {
 	publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID, Seq: seq}, meetupListing(tx, seq))
 }
 
-// tribeChanged runs after an event that may concern all meetups of a tribe.
+// tribeChanged reindexes a tribe and schedules the reindexing of all its meetups.
 func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
@@ -76,7 +78,8 @@ func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	return reindexNow(tx, e)
 }
 
-// onMessagesExpired looks only at the meetups that have expired: it may run every second, and nobody pays for it.
+// onMessagesExpired reindexes only the meetups in the expired range, because it can run every second and
+// is not charged to any user.
 func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
@@ -88,7 +91,7 @@ func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	return nil
 }
 
-// meetupsAfter returns the seqs of the next meetups that are on a shard, or may belong on one.
+// meetupsAfter returns the seqs of the next meetups that are indexed or may need to be.
 func meetupsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
 	for key := range indexed.ScanAfter(v, nil, pb.DirectoryListingKey{Post: after}) {
 		if seqs = append(seqs, key.Post); len(seqs) == most {

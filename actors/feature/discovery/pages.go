@@ -11,24 +11,26 @@ import (
 	"kith/actors/user"
 )
 
-// Nobody's name is in the directory unless they have chosen that.
+// listedPage is the consent that a user must give before their name is added to the directory.
 var listedPage = policy.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", enabled)
 
-// A page has tags and a district of its own. Interests and the area of people nearby were given for other purposes.
+// pageDetails stores a page's own tags and district. The user's interests and nearby area cannot be
+// reused, because they were collected for other purposes.
 var pageDetails = entity.OneRow[pb.ListedPage]()
 
-// setPage emits no event, and has no request id: both would outlast the row when the consent is withdrawn.
+// setPage emits no event and uses no request ID, because either would leave a trace after the user
+// withdraws consent.
 func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResponse, error) {
 	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
 	if !user.Consented(tx, listedPage) || user.IsMinor(tx) {
-		return nil, entity.Errorf(entity.Denied, "only adults who let people find their page can give it tags or a district (Consents.Give)")
+		return nil, errPageNotListed
 	}
 	district, err := parseDistrict(req.District)
 	row := &pb.ListedPage{Tags: conversation.NormalizeTags(req.Tags)}
 	if len(row.Tags) > conversation.MaxTags {
-		return nil, entity.Errorf(entity.TooLarge, "a page has at most %d tags", conversation.MaxTags)
+		return nil, errTooManyPageTags.With(conversation.MaxTags)
 	}
 	if err := cmp.Or(err, conversation.ValidateTags(row.Tags)); err != nil {
 		return nil, err
@@ -52,7 +54,8 @@ func getPage(v *entity.View, _ *pb.GetListedPageRequest) (*pb.GetListedPageRespo
 	return &pb.GetListedPageResponse{Tags: row.GetTags(), District: row.GetDistrict()}, nil
 }
 
-// pageListing returns the listing of the user's page, or nil. It has only what everybody may see.
+// pageListing returns the listing of the user's page, or nil. It includes only fields that are visible to
+// everyone.
 func pageListing(v entity.Viewer) *listing {
 	account, _ := user.Accounts.Get(v)
 	if account.GetUserId() == "" || !user.Consented(v, listedPage) || user.IsMinor(v) {
@@ -65,7 +68,7 @@ func pageListing(v entity.Viewer) *listing {
 		l.text = profile.GetBio()
 	}
 	if follows, ok := user.FollowCounts.Get(v); ok && user.MayAudience(v, pb.Audience_EVERYBODY, pb.PrivacyAction_SEE_FOLLOWS).Allowed {
-		l.members = follows.Followers // The order and the cursors show its rank.
+		l.members = follows.Followers // Result order and cursors reveal the approximate count.
 	}
 	return l
 }
@@ -83,23 +86,24 @@ func pageKeys(v *entity.View, _ *pb.PageDirectoryKeysRequest) (*pb.DirectoryKeys
 	return pageListing(v).keys(v), nil
 }
 
-// showPage compares the words with the card that the caller gets, for whom there may be an exception.
+// showPage matches the filter against the caller's view of the profile, because a privacy exception may
+// hide fields from this caller.
 func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryItem, error) {
 	l := pageListing(v)
 	if l == nil || user.RequireMet(v) != nil || user.HasBlocked(v, v.Caller()) {
-		return nil, errNotListed()
+		return nil, errListingNotFound
 	}
 	caller, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User, Towards: l.holder})
-	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // Without one, nothing is shown.
+	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // On error, the page is hidden.
 	person := card.GetPerson()
 	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.PrivacyAction_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
-		l.tags, l.area = nil, "" // Somebody from whom the user hides their bio by name must not learn their district, either.
+		l.tags, l.area = nil, "" // An exception that hides the bio also hides the tags and district.
 	}
 	if profile, _ := user.Profiles.Get(v); person != nil {
-		person.Username = profile.GetUsername() // Whoever has their page listed wants to be found.
+		person.Username = profile.GetUsername() // Listing a page makes the username public.
 	}
 	if l.name, l.text = nameOf(person), person.GetBio(); err != nil || caller.Blocks || person == nil || !l.has(req.Filter) {
-		return nil, errNotListed()
+		return nil, errListingNotFound
 	}
 	return &pb.DiscoveryItem{Kind: pb.DiscoveryItem_PAGE, Tags: l.tags, Area: l.area, Person: &pb.PersonItem{
 		UserId: person.UserId, FirstName: person.FirstName, LastName: person.LastName, Username: person.Username,
@@ -117,7 +121,7 @@ func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
 	case given.Purpose != listedPage.Name && given.Purpose != recommendPurpose.Name:
 		return nil
 	case user.IsMinor(tx):
-		return entity.Errorf(entity.Denied, "only adults can agree to this")
+		return errDiscoveryConsentAdultsOnly
 	}
 	return pageChanged(tx, given)
 }

@@ -9,19 +9,21 @@ import (
 	"kith/actors/user"
 )
 
-// Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
-// something that the person has chosen themselves, and its reason is that search.
+// recommendPurpose is the consent for recommendations. They involve no profiling, and only dismissals are
+// stored: each recommendation comes from a search for a tag or area that the user chose.
 
 var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, meetups and posts to you, by the tags and areas of your tribes and by your interests", enabled)
 
 const (
 	maxDismissed = 500
-	// maxOwnTribes is the number of the person's tribes whose tags and areas count.
+	// maxOwnTribes limits how many of the user's tribes contribute tags and areas.
 	maxOwnTribes = 30
-	// maxSources bounds the searches for one reply, and hitsPerSource the hits of each, among which are the person's own tribes.
+	// maxSources limits the searches per response. hitsPerSource limits the hits per search, before the
+	// user's own tribes are filtered out.
 	maxSources    = 8
 	hitsPerSource = 40
-	// maxRead bounds the hits that are read from their owners, and maxPosts the posts among the results.
+	// maxRead limits the hits that are loaded from their entities. maxPosts limits the posts in the
+	// results.
 	maxRead  = 60
 	maxPosts = 4
 )
@@ -41,7 +43,8 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 	return entity.Ask[*pb.RecommendResponse](tx, ask)
 }
 
-// hiddenTribes returns the tribes that the user has hidden. They count as dismissed, because a reason would put their names on the screen.
+// hiddenTribes returns the user's hidden tribes as dismissals, so that their names never appear as the
+// reason for a recommendation.
 func hiddenTribes(v entity.Viewer) (all []*pb.Dismissal) {
 	left := maxOwnTribes
 	for key := range user.Tribes.Scan(v, nil) {
@@ -60,18 +63,19 @@ func requireConsent(tx *entity.Tx) error {
 		return err
 	}
 	if !user.Consented(tx, recommendPurpose) || user.IsMinor(tx) {
-		return entity.Errorf(entity.Denied, "recommendations are for adults who have chosen them (Consents.Give)")
+		return errRecommendationsConsentRequired
 	}
 	return nil
 }
 
-// dismiss emits no event, and has no request id: both would outlast the row when the consent is withdrawn.
+// dismiss emits no event and uses no request ID, because either would leave a trace after the user
+// withdraws consent.
 func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecommendedResponse, error) {
 	if err := requireConsent(tx); err != nil {
 		return nil, err
 	}
 	if req.ConversationId == 0 || max(req.ConversationId, req.Seq) >= 1<<entity.NumberBits {
-		return nil, entity.Errorf(entity.Invalid, "conversation_id must be the id of a tribe, and seq that of a post or 0")
+		return nil, entity.ErrFieldInvalid.With("conversation_id", "must be the ID of a tribe, and seq must be the seq of a post or 0")
 	}
 	if key := (pb.DismissalKey{Conversation: req.ConversationId, Post: req.Seq}); !dismissed.Has(tx, key) {
 		for _, oldest := range user.KeysBeyondLatest(dismissed.Scan(tx, nil), maxDismissed-1) {
@@ -82,7 +86,7 @@ func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecom
 	return &pb.DismissRecommendedResponse{}, nil
 }
 
-// candidateSource is one reason for recommendations, with its remaining hits.
+// candidateSource is a search that supplies recommendations, with its reason and its unused hits.
 type candidateSource struct {
 	reason  pb.Recommendation_Reason
 	like    string
@@ -94,7 +98,7 @@ type candidateSource struct {
 type recommender struct {
 	*entity.View
 	resp        pb.RecommendResponse
-	passed      map[pb.DismissalKey]bool // dismissed, or the person's own tribe
+	passed      map[pb.DismissalKey]bool // dismissed items and the user's own tribes
 	taken       map[pb.DismissalKey]bool
 	read, posts int
 }
@@ -105,7 +109,7 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 		p.passed[pb.DismissalKey{Conversation: row.ConversationId, Post: row.Seq}] = true
 	}
 	var err error
-	v.Unlimited(func() { err = p.fill(req.District) }) // The constants above bound it, at more queries than the smallest policy has.
+	v.Unlimited(func() { err = p.fill(req.District) }) // The work is capped, but can exceed the smallest policy's budget.
 	return &p.resp, err
 }
 
@@ -127,13 +131,14 @@ func (p *recommender) fill(district string) error {
 	return nil
 }
 
-// sources returns the reasons that the caller has. Their sorts take turns, so that many tags leave room for the others.
+// sources returns the searches to run for the caller. It interleaves tribe tags, areas and interests, so
+// that no category crowds out the rest.
 func (p *recommender) sources(district string) (all []*candidateSource) {
 	var near, tags, interests []*candidateSource
 	if district != "" {
 		near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
 	}
-	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // Without an answer there are fewer reasons.
+	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // On error, use the remaining sources.
 	shared := map[string]int{}
 	for _, card := range own.GetTribes() {
 		key := pb.DismissalKey{Conversation: card.ConversationId}
@@ -141,7 +146,7 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 			continue
 		}
 		p.passed[key] = true
-		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // Likewise.
+		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // On error, skip this tribe.
 		for _, tag := range t.GetTags() {
 			shared[tag]++
 			tags = append(tags, &candidateSource{reason: pb.Recommendation_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
@@ -156,7 +161,7 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 			interests = append(interests, &candidateSource{reason: pb.Recommendation_INTEREST, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 	}
-	seen := map[string]bool{"": true} // A tag such as "-" finds nothing.
+	seen := map[string]bool{"": true} // Skip tags such as "-" that normalize to nothing.
 	for i := range max(len(near), len(tags), len(interests)) {
 		for _, sort := range [][]*candidateSource{tags, near, interests} {
 			if i >= len(sort) || len(all) == maxSources {
@@ -170,7 +175,7 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 	return all
 }
 
-// next adds the next result of a lead, and reports whether there was one.
+// next adds the next usable hit from l to the response, and reports whether there was one.
 func (p *recommender) next(l *candidateSource) bool {
 	for len(l.hits) > 0 && p.read < maxRead && !p.full() {
 		what := l.hits[0].What
@@ -201,13 +206,13 @@ func (p *recommender) add(l *candidateSource, found *pb.DiscoveryItem) {
 	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommendation{What: found, Reason: l.reason, Tag: l.request.Tag, Like: l.like})
 }
 
-// addPost adds the latest post of a recommended tribe that strangers can read.
+// addPost adds the latest public post of a recommended tribe.
 func (p *recommender) addPost(l *candidateSource, tribe *pb.DiscoveryItem) {
 	if tribe.Kind != pb.DiscoveryItem_TRIBE || p.posts == maxPosts || p.full() {
 		return
 	}
 	p.posts++
-	list, _ := entity.Ask[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}) // The tribe is enough.
+	list, _ := entity.Ask[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}) // On error, recommend only the tribe.
 	for _, post := range list.GetPosts() {
 		if post.Readers.Kind == pb.Readers_PUBLIC && post.By != p.Caller().User && p.wants(post.ConversationId, post.Seq) {
 			p.add(l, &pb.DiscoveryItem{Kind: pb.DiscoveryItem_POST, ConversationId: post.ConversationId, Seq: post.Seq, Post: post})

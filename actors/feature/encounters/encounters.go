@@ -18,7 +18,7 @@ import (
 	"kith/geo/meeting"
 )
 
-// Feature is encounters.
+// Feature registers the Encounters service and its rendezvous entities.
 var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 	entity.Command(report),
 	entity.Kind(pb.Kind_MEETING, entity.WithoutLog(nil)),
@@ -51,29 +51,30 @@ const day = 24 * time.Hour
 var (
 	enabled = policy.NewBool("encounters", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
-		About:    "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
+		About:    "lets adults opt in to seeing who they crossed paths with, based on tokens that their phones exchange over Bluetooth."})
 	encounterTTL = policy.NewDuration("encounter_ttl", 14*day, policy.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
-		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
+		About: "is how long the record that two users met is kept. It must exceed a week, because the record also limits each pair to one encounter per week."})
 
 	purpose = policy.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", enabled)
 )
 
-// pageSize is the number of people in a page. Each one is asked.
+// pageSize is the number of users per page. Each costs one query.
 const pageSize = 100
 
 var known = entity.TableBy[pb.EncounterKey]()
 
-// requireEnabled returns an error if the user has no encounters.
+// requireEnabled returns an error unless the feature is enabled and the user is an eligible adult who has
+// opted in.
 func requireEnabled(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
 	case !enabled.Of(v):
-		return entity.Errorf(entity.Unsupported, "encounters are not offered here")
+		return errEncountersDisabled
 	case user.IsMinor(v):
-		return entity.Errorf(entity.Denied, "encounters are only for adults")
+		return errEncountersAdultsOnly
 	case unmet != nil:
 		return unmet
 	case !user.Consented(v, purpose):
-		return entity.Errorf(entity.Denied, "agree first that people whom you meet hear of it (Consents.Give)")
+		return errEncountersConsentRequired
 	}
 	return nil
 }
@@ -82,7 +83,8 @@ func wants(v *entity.View, other entity.Caller) bool {
 	return requireEnabled(v) == nil && user.MayKnowWhere(v, other)
 }
 
-// encounter returns the user's encounter with somebody, or nil. Sweeps come up to an hour late.
+// encounter returns the user's encounter with other, or nil. It checks the TTL itself, because the sweep
+// can lag by up to an hour.
 func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
 	row, _ := known.Get(v, pb.EncounterKey{User: other.Number})
 	if row.GetUserId() != other.User || v.Now().Sub(time.UnixMilli(row.GetAt())) >= encounterTTL.Of(v) {
@@ -115,7 +117,7 @@ func recordEncounter(tx *entity.Tx, other entity.Caller, part uint32) {
 
 func changed(tx *entity.Tx) { tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.EncountersChanged{}) }
 
-// putEncounter stores an encounter, and lets two people write to each other who have both waved.
+// putEncounter stores an encounter. If both users have waved, it also allows them to message each other.
 func putEncounter(tx *entity.Tx, other uint64, row *pb.Encounter) {
 	known.Put(tx, pb.EncounterKey{User: other}, row)
 	if row.Waved && row.WavedAtMe {
@@ -123,7 +125,8 @@ func putEncounter(tx *entity.Tx, other uint64, row *pb.Encounter) {
 	}
 }
 
-// remove withdraws a wave, which may have crossed this tell and counted for the next encounter of the two.
+// remove deletes an encounter and cancels the user's wave. The wave may have raced with this tell, and
+// must not apply to the pair's next encounter.
 func remove(tx *entity.Tx, req *pb.RemoveEncounterRequest) (*pb.RemoveEncounterResponse, error) {
 	if row, _ := known.Get(tx, pb.EncounterKey{User: req.User}); row.GetWaved() {
 		tx.Tell(tx.Person(row.UserId).Ref(), &pb.ReceiveWaveRequest{WithdrawnBy: tx.Self().ID})
@@ -132,7 +135,7 @@ func remove(tx *entity.Tx, req *pb.RemoveEncounterRequest) (*pb.RemoveEncounterR
 	return &pb.RemoveEncounterResponse{}, nil
 }
 
-// drop deletes the encounter with somebody, and reports whether there was one.
+// drop deletes the encounter with other, and reports whether it existed.
 func drop(tx *entity.Tx, other uint64) bool {
 	if !known.Has(tx, pb.EncounterKey{User: other}) {
 		return false
@@ -163,8 +166,8 @@ func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResp
 	return resp, nil
 }
 
-// shared returns the caller's encounter with somebody if both still have it and want it, or nil. So nobody is in a list
-// from the commit on in which they withdraw, even if their tells are late.
+// shared returns the caller's encounter with other, or nil unless both users still have and allow it.
+// Querying the other user makes an opt-out take effect immediately, even if the cleanup tells are delayed.
 func shared(v *entity.View, other entity.Caller) *pb.Encounter {
 	row := encounter(v, other)
 	if row == nil || !wants(v, other) {
@@ -183,7 +186,7 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	other := tx.Person(req.UserId)
 	row := shared(&tx.View, other).CloneVT()
 	if row == nil {
-		return nil, entity.Errorf(entity.NotFound, "this person is not among those whom you have met")
+		return nil, errEncounterNotFound
 	}
 	if !row.Waved {
 		row.Waved = true
@@ -194,7 +197,7 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	return &pb.WaveResponse{Both: row.WavedAtMe}, nil
 }
 
-// receiveWave says nothing unless the user has waved, too.
+// receiveWave records or cancels a wave. The user's devices are notified only if the user has also waved.
 func receiveWave(tx *entity.Tx, req *pb.ReceiveWaveRequest) (*pb.ReceiveWaveResponse, error) {
 	other := tx.Caller()
 	if req.WithdrawnBy != 0 {
@@ -212,7 +215,7 @@ func receiveWave(tx *entity.Tx, req *pb.ReceiveWaveRequest) (*pb.ReceiveWaveResp
 	return &pb.ReceiveWaveResponse{}, nil
 }
 
-// forget leaves their meetings, so that they are not told again tomorrow.
+// forget keeps the Meeting rows, so that the limit of one encounter per week still applies.
 func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -221,7 +224,8 @@ func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterR
 	return &pb.ForgetEncounterResponse{}, nil
 }
 
-// onPersonBlocked forgets, so that the other person cannot tell the two apart.
+// onPersonBlocked ends the encounter just as Forget does, so that the blocked user cannot detect the
+// block.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	endEncounter(tx, tx.Person(who.UserId))
 	return nil
@@ -247,13 +251,14 @@ func onAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return nil
 }
 
-// onAccountErased only takes words back. The eraser follows the leads.
+// onAccountErased only needs to retract tokens. Account erasure finds the meetings through the MeetingLink
+// rows.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	retractAll(tx)
 	return nil
 }
 
-// end deletes all that the user has reported and learned.
+// end deletes all of the user's tokens, meetings and encounters.
 func end(tx *entity.Tx) {
 	retractAll(tx)
 	cleanupPage(tx)

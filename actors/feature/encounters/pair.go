@@ -11,21 +11,23 @@ import (
 	"kith/geo/meeting"
 )
 
-// Of two people who have met, the one whose user id comes first keeps their meetings and decides for both. Their
-// conversation did that at first, but an entity that has sent a tell keeps a row for ever, and so showed that they had met.
+// Of two users who meet, the one whose ID sorts first stores the meetings and decides when to reveal them.
+// Their direct conversation cannot do this: an entity that sends a tell keeps a row forever, which would
+// be a permanent record of the meeting.
 
-// These are no settings, because a tenant must not weaken the promise.
+// These are constants rather than policy keys, so that a tenant cannot weaken the privacy guarantees.
 const (
-	// week is how long two people are not told of each other again, in parts.
+	// week is the minimum time between two encounters of the same pair, in six-hour periods.
 	week = uint32(7 * day / meeting.PartLength)
-	// maxDays is on how many days of a week people can meet and still be told, unless they are friends. More
-	// often, they live or work together, or one follows the other.
+	// maxDays is the most days per week on which non-friends can meet and still get an encounter. Users
+	// who meet more often probably live or work together, or one is following the other.
 	maxDays = 3
-	// People are told between minDelay and maxDelay after the part and both reports, so the moment says nothing of either.
+	// An encounter is revealed after a random delay in this range, measured from the end of the period or
+	// the second report. The delay hides when the meeting and the reports happened.
 	minDelay, maxDelay = time.Hour, 6 * time.Hour
 )
 
-// cleanupBatch is the number of people whose meetings one Step deletes. Each can have 120.
+// cleanupBatch is the number of users whose meetings one Step deletes. Each user can have up to 120 rows.
 const cleanupBatch = 5
 
 var (
@@ -33,7 +35,8 @@ var (
 	links    = entity.TableBy[pb.MeetingLinkKey]()
 )
 
-// met shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
+// met records a meeting without any visible effect, so that the user cannot tell that another phone has
+// reported it.
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	other, part := tx.Person(req.OtherId), meeting.Part(req.Part)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
@@ -51,7 +54,8 @@ func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	return &pb.MetResponse{}, nil
 }
 
-// bothConsent reports whether the user and somebody want an encounter with each other. Who cannot be asked does not.
+// bothConsent reports whether both users allow an encounter with each other. It returns false if the query
+// fails.
 func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	if !wants(&tx.View, other) {
 		return false
@@ -60,8 +64,9 @@ func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	return said.GetYes()
 }
 
-// weekStats returns on how many days the two have met in the week up to a meeting, including it, and whether they were told of
-// one less than a week before or after it. Reports come in any order.
+// weekStats returns the number of days on which the pair met in the week up to and including the given
+// meeting. told reports whether a meeting within a week of it was selected to be revealed. Later meetings
+// count because reports arrive out of order.
 func weekStats(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	const partsPerDay = week / 7
 	ago := map[uint32]bool{0: true}
@@ -73,15 +78,17 @@ func weekStats(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	return len(ago), told
 }
 
-// revealTime uses the store's secret, so that nobody can compute from it when the other phone has reported. With
-// the time in it, a withdrawal and a second word do not show the same delay again.
+// revealTime derives the delay from a keyed hash, so that users cannot work out when the other phone
+// reported. The hash includes the current time, so that opting out and reporting again gives a different
+// delay.
 func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
 	chance := binary.BigEndian.Uint64(tx.KeyedHash("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
 	delay := minDelay + time.Duration(chance%uint64(maxDelay-minDelay))
 	return tx.Now().Add(max(0, meeting.Part(key.Part).End().Sub(tx.Now())) + delay)
 }
 
-// reveal may run early. A time that is further away than any can be was set by a clock that was ahead.
+// reveal shows the encounter to both users, or reschedules itself if the timer fired early. It deletes a
+// meeting whose reveal time is impossibly far ahead, which indicates a wrong clock.
 func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 	other := tx.Person(req.OtherId)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
@@ -103,7 +110,7 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 }
 
 func linkMeeting(tx *entity.Tx, req *pb.LinkMeetingRequest) (*pb.LinkMeetingResponse, error) {
-	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // That has changed since they were asked.
+	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // The user's status changed after the MayMeet query.
 		deleteOnBothSides(tx, req.User)
 	}
 	return &pb.LinkMeetingResponse{}, nil
@@ -123,7 +130,9 @@ func deleteMeetings(tx *entity.Tx, req *pb.DeleteMeetingsRequest) (*pb.DeleteMee
 	return &pb.DeleteMeetingsResponse{}, nil
 }
 
-// deleteOnBothSides also answers an Unmeet with one, which comes after a Learn that may still be on its way. The next finds no lead.
+// deleteOnBothSides deletes the meetings with other, and tells other to do the same. That user sends
+// DeleteMeetings back, which arrives after any Add still in flight. The exchange stops when a side has no
+// link left.
 func deleteOnBothSides(tx *entity.Tx, other uint64) {
 	if dropAll(tx, other) {
 		tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: other}, &pb.DeleteMeetingsRequest{User: tx.Self().ID})
@@ -135,7 +144,7 @@ func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	return nil
 }
 
-// dropAll deletes all that the user has about meeting somebody, and reports whether there was a lead.
+// dropAll deletes the encounter, meetings and link for other, and reports whether the link existed.
 func dropAll(tx *entity.Tx, other uint64) bool {
 	drop(tx, other)
 	for key, row := range meetings.Scan(tx, pb.MeetingByUser(other)) {
@@ -155,7 +164,8 @@ func deletePage(tx *entity.Tx, _ *pb.DeleteMeetingsPageRequest) (*pb.DeleteMeeti
 	return &pb.DeleteMeetingsPageResponse{}, nil
 }
 
-// cleanupPage keeps no position, because it deletes what it has done.
+// cleanupPage deletes one batch of meetings. It needs no cursor, because it deletes each link that it
+// processes.
 func cleanupPage(tx *entity.Tx) {
 	left := cleanupBatch
 	for key := range links.Scan(tx, nil) {

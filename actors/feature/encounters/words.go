@@ -3,6 +3,7 @@ package encounters
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -16,9 +17,9 @@ import (
 
 var (
 	maxWords = policy.NewInt("encounter_words", meeting.MaxWords, policy.Setting[int]{Unit: "meetings", Min: 1, Max: 100,
-		About: "bounds the meetings that somebody can report for six hours, and so how many people one account can recognise."})
+		About: "limits the meetings that a user can report per six-hour period, and therefore how many users one account can identify."})
 	reportTime = policy.NewDuration("encounter_report_time", day, policy.Setting[time.Duration]{Min: time.Hour, Max: day,
-		About: "is how long a phone has to report the meetings of six hours. What only one phone has reported is deleted at most seven hours later."})
+		About: "is how long a phone has to report meetings after their six-hour period ends. Unmatched reports are deleted at most 7 hours after that."})
 )
 
 var (
@@ -32,22 +33,22 @@ func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsRes
 	}
 	part, key, most := meeting.Part(req.Part), pb.ReportedWordsKey{Part: req.Part}, maxWords.Of(tx)
 	switch {
-	case part > meeting.PartOf(tx.Now())+1: // The clock of the phone that has connected may be ahead.
-		return nil, entity.Errorf(entity.Invalid, "part is in the future; it must be Unix seconds / 21,600")
+	case part > meeting.PartOf(tx.Now())+1: // Allow one period of clock skew on the phones.
+		return nil, entity.ErrFieldInvalid.With("part", "must not be in the future; compute it as Unix seconds / 21,600")
 	case reportingClosed(tx, part):
-		return nil, entity.Errorf(entity.Invalid, "it is too late to report the meetings of this part")
+		return nil, errEncounterReportTooLate
 	}
 	row := reported.Edit(tx, key)
 	old := len(row.Words)
 	for _, word := range req.Words {
 		if len(word) != meeting.WordBytes {
-			return nil, entity.Errorf(entity.Invalid, "a word must have %d bytes", meeting.WordBytes)
+			return nil, entity.ErrFieldInvalid.With("words", fmt.Sprintf("must be %d bytes each", meeting.WordBytes))
 		}
 		if has(row, word) {
 			continue
 		}
 		if row.Words = append(row.Words, word); len(row.Words)+int(row.Retracted) > most {
-			return nil, entity.Errorf(entity.TooLarge, "at most %d meetings can be reported for six hours", most)
+			return nil, errTooManyEncounterReports.With(most)
 		}
 	}
 	if len(row.Words) > old {
@@ -62,7 +63,8 @@ func has(row *pb.ReportedWords, word []byte) bool {
 	return slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) })
 }
 
-// wasRetracted reports whether the user has withdrawn their consent since they have said a word. They may have given it again.
+// wasRetracted reports whether the user withdrew consent after reporting word, even if they have since
+// consented again.
 func wasRetracted(tx *entity.Tx, part uint32, word []byte) bool {
 	row, _ := reported.Get(tx, pb.ReportedWordsKey{Part: part})
 	return row.GetRetracted() > 0 && !has(row, word)
@@ -72,7 +74,7 @@ func reportingClosed(tx *entity.Tx, part meeting.Part) bool {
 	return tx.Now().Sub(part.End()) >= reportTime.Of(tx)
 }
 
-// tellPoints sends each meeting point those of the words that belong there.
+// tellPoints groups words by rendezvous entity and sends one request to each entity.
 func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([][]byte) entity.Message) {
 	at := map[uint64][][]byte{}
 	for _, word := range words {
@@ -84,7 +86,7 @@ func tellPoints(tx *entity.Tx, part meeting.Part, words [][]byte, request func([
 	}
 }
 
-// retractAll takes back all words of the user, and keeps how many they were.
+// retractAll retracts all of the user's tokens. It keeps their count, which still applies to the limit.
 func retractAll(tx *entity.Tx) {
 	me := user.Accounts.Edit(tx).UserId
 	for key, row := range reported.Scan(tx, nil) {
@@ -95,12 +97,14 @@ func retractAll(tx *entity.Tx) {
 	}
 }
 
-// keyOf has the hour in which the part ends, so that all words of a meeting point are deleted together.
+// keyOf prefixes a token with the last hour of its period, so that all tokens on a rendezvous entity
+// expire together.
 func keyOf(part uint32, word []byte) pb.WaitingWordKey {
 	return pb.WaitingWordKey{Hour: entity.Hour(meeting.Part(part).End().Add(-time.Millisecond)), Word: string(word)}
 }
 
-// compare joins the first two people who say a word. A third one waits in vain: nobody can say a word twice.
+// compare pairs the first two users who report a token. A third user cannot be paired with either of them,
+// because each user can report a token only once.
 func compare(tx *entity.Tx, req *pb.CompareWordsRequest) (*pb.CompareWordsResponse, error) {
 	me := tx.Caller().User
 	for _, word := range req.Words {

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// sharedPage is the usual number of messages in a page of Shared: a screen of thumbnails.
+	// sharedPage is the default page size of Shared, about one screen of thumbnails.
 	sharedPage = 50
-	// scanBatch is the number of messages with files that one Step or query looks at.
+	// scanBatch limits the MessageFiles rows that one Step or query scans.
 	scanBatch = 500
 )
 
@@ -43,7 +43,7 @@ func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	message, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
 	if message.GetContent().GetImage().GetOnce() {
-		return entity.Errorf(entity.Invalid, "only a new message can have a picture that opens once")
+		return errViewOnceInEdit
 	}
 	key := pb.MessageFilesKey{Seq: change.Seq}
 	old, _ := attached.Get(tx, key)
@@ -52,7 +52,7 @@ func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	case len(refs) == 0:
 		detach(tx, change.Seq, old)
 	default:
-		attach(tx, change.Seq, &pb.MessageFiles{Refs: refs}) // First, so that a file that stays is never unused.
+		attach(tx, change.Seq, &pb.MessageFiles{Refs: refs}) // Attach first, so that a kept file never has zero references.
 		tellOwners(tx, old.GetRefs(), true)
 	}
 	return nil
@@ -63,14 +63,15 @@ func attach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 	for _, owner := range tellOwners(tx, row.Refs, false) {
 		if key := (pb.FileSenderKey{User: owner}); !senders.Has(tx, key) {
 			senders.Put(tx, key, &pb.FileSender{})
-			if owner != tx.Caller().Number { // Otherwise their dialog leads here.
+			if owner != tx.Caller().Number { // Erasure finds the sender's own conversations through their dialogs.
 				tx.Tell(userOf(tx, owner), &pb.FileCopiedRequest{ConversationId: tx.Self().ID})
 			}
 		}
 	}
 }
 
-// copied runs on the owner of a file.
+// copied runs on a file's owner and records a conversation that holds a copy. If the owner is already
+// erased, it erases the copy instead.
 func copied(tx *entity.Tx, req *pb.FileCopiedRequest) (*pb.FileCopiedResponse, error) {
 	if there := entity.Conversation(tx.Self().Tenant, req.ConversationId); user.Accounts.Has(tx) {
 		user.AddDataLocation(tx, there)
@@ -94,7 +95,8 @@ func detach(tx *entity.Tx, seq uint64, row *pb.MessageFiles) {
 	}
 }
 
-// tellOwners tells the owners of files that a use has begun or ended, and returns them.
+// tellOwners tells the owner of each file to add a reference, or to release one if ended is true. It
+// returns the owners' user numbers.
 func tellOwners(tx *entity.Tx, refs []string, ended bool) (owners []uint64) {
 	for _, ref := range refs {
 		if owner, id := parseRef(tx, ref); owner != 0 {
@@ -150,8 +152,9 @@ func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageRespons
 	return &pb.DetachPageResponse{}, nil
 }
 
-// beforeForgetPerson looks for the messages with files of an erased person. They go also where other messages stay,
-// because they have the blur and the name of a file, and a ref that leads to its owner.
+// beforeForgetPerson starts revoking the messages that contain an erased user's files. This happens even
+// if the user's other messages are kept, because each holds a blurred preview, a file name and a ref that
+// identifies the owner.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if key := (pb.FileSenderKey{User: req.User}); senders.Has(tx, key) {
 		senders.Delete(tx, key)
@@ -197,8 +200,8 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 	return resp, nil
 }
 
-// attachmentsIn yields the messages with files in [from, before), the latest first. What lies between the intervals of the
-// reach must not even show in a cursor.
+// attachmentsIn yields the messages with files in [from, before), newest first. It skips seqs outside the
+// scope's intervals, so that they cannot leak through a cursor.
 func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.MessageFiles] {
 	return func(yield func(uint64, *pb.MessageFiles) bool) {
 		for _, in := range slices.Backward(scope.Intervals) {
@@ -214,12 +217,12 @@ func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) 
 	}
 }
 
-// fill adds the messages that the caller may see to a page. It looks at so many at most.
+// fill adds up to limit visible messages to resp. The parameter most limits the rows scanned.
 func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.MessageFiles], limit, most int) {
 	looked, bytes := 0, 0
 	for seq, row := range all {
 		if looked++; looked <= most && !scope.Allows(seq) {
-			continue // Also when the page is full: its cursor would say that a hidden post has files.
+			continue // Skip even on a full page, or the cursor would reveal that a hidden post has files.
 		}
 		if looked > most || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Before = seq + 1

@@ -7,12 +7,13 @@ import (
 	"kith/actors/pb"
 )
 
-// A tenant has sixteen blob index shards. Each has the contents whose keyed hash begins with one digit. There are
-// few, because an entity leaves a row behind, and one for each content would tell which have existed.
+// blobIndexDigits names a tenant's 16 blob index shards. The first hex digit of a content hash selects its
+// shard. One entity per hash would reveal which content once existed, because entities leave a row behind.
 //
-// Every upload stores an object of its own before it is acknowledged, so its duration does not tell whether
-// somebody has that file already. The blob index then keeps the newest of two equal objects: the older one may be
-// damaged, or missing after a restore. A name of an object is never used again, so its deletion meets no upload.
+// Every upload stores its own object before it is acknowledged, so timing does not reveal whether the
+// content already exists. The index then keeps the newer of two identical objects, since the older may be
+// corrupt or missing after a restore. Object names are never reused, so a deletion cannot race with an
+// upload.
 const blobIndexDigits = "0123456789abcdef"
 
 var (
@@ -21,7 +22,8 @@ var (
 	discards       = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
-// blobIndexName returns the name of the blob index for a text of hexadecimal digits. The space keeps it apart from usernames.
+// blobIndexName returns the entity name of the shard for a hex string. The space prevents collisions with
+// usernames.
 func blobIndexName(digits string) string { return "shard " + digits[:1] }
 
 func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
@@ -56,7 +58,7 @@ func releaseBlob(tx *entity.Tx, req *pb.ReleaseBlobRequest) (*pb.ReleaseBlobResp
 	return &pb.ReleaseBlobResponse{}, nil
 }
 
-// discardObject has an object deleted.
+// discardObject schedules an object for deletion.
 func discardObject(tx *entity.Tx, object string) {
 	seq := tx.EmitAnonymous(&pb.ObjectDiscarded{Object: object})
 	discards.Put(tx, pb.DiscardedObjectKey{Seq: seq}, &pb.DiscardedObject{Object: object})
@@ -81,7 +83,7 @@ func getBlob(v *entity.View, req *pb.GetBlobRequest) (*pb.GetBlobResponse, error
 func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {
 	row, _ := discards.Get(v, pb.DiscardedObjectKey{Seq: req.Seq})
 	resp := &pb.DiscardedResponse{Object: row.GetObject()}
-	if e := v.Event(req.Seq); e != nil { // The consumer for uploads may come after the row has gone.
+	if e := v.Event(req.Seq); e != nil { // The "uploads" consumer may run after the row is deleted.
 		event, _ := e.Body.(*pb.ObjectDiscarded)
 		resp.Object = event.GetObject()
 	}
@@ -95,7 +97,8 @@ func deleted(tx *entity.Tx, req *pb.ObjectDeletedRequest) (*pb.ObjectDeletedResp
 	return &pb.ObjectDeletedResponse{}, nil
 }
 
-// requireTenantCapacity returns an error if the tenant has no room for more bytes. Unfinished uploads are not counted.
+// requireTenantCapacity returns an error if adding bytes would exceed tenant_file_bytes. Unfinished
+// uploads are not counted.
 func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 	most := uint64(tenantBytes.Of(v))
 	if most == 0 {
@@ -112,18 +115,18 @@ func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 		bytes += index.Reply.Bytes
 	}
 	if bytes > most {
-		return entity.Errorf(entity.TooLarge, "this server has no more room for files; tell those who run it")
+		return errFileStorageFull
 	}
 	return nil
 }
 
-// checkBlobIndex counts the size again.
+// checkBlobIndex verifies a shard's size counters against its rows.
 func checkBlobIndex(v *entity.View, report func(sentence string)) {
 	objects, files := uint64(0), uint64(0)
 	for _, row := range contents.Scan(v, nil) {
 		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
 	}
 	if size, _ := blobIndexSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
-		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but %d and %d are counted", objects, files, size.GetBytes(), size.GetFileBytes()))
+		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but its counters are %d and %d", objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

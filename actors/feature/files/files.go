@@ -24,7 +24,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is files. internal/service/files runs its consumers.
+// Feature registers the Files service. Its consumers are implemented in internal/service/files.
 var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(begin),
 	entity.Query(upload),
@@ -83,26 +83,27 @@ const (
 var (
 	maxFileBytes = policy.NewInt("max_file_bytes", 200*mib, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib,
 		Profiles: map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
-		About:    "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
+		About:    "limits the size of one file. Zero disables uploads. The default matches Agora, and the chatters profile matches Telegram."})
 	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
 		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
-		About:    "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of video."})
+		About:    "limits the total size of a user's files. Each file counts as at least 16 KiB. The default holds a few thousand photos and a few hours of video."})
 	tenantBytes = policy.NewInt("tenant_file_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
-		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
+		About: "limits the total size of all users' files. Zero means no limit. Uploads count only once they complete, so simultaneous uploads can exceed the limit."})
 	maxUploads = policy.NewInt("max_uploads", 50, policy.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
-		About: "bounds the uploads of one person that are not complete. 50: five albums."})
+		About: "limits the number of unfinished uploads per user. The default is enough for five albums."})
 	uploadTTL = policy.NewDuration("upload_ttl", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
-		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
+		About: "is how long a user has to complete an upload and send the file before it is deleted. The default allows a phone to be offline for a day."})
 	viewOnceTTL = policy.NewDuration("view_once_ttl", 14*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-		About: "is how long an image that opens once waits for its recipients. 14 d, as in WhatsApp."})
+		About: "is how long recipients have to open a view-once image. The default matches WhatsApp."})
 
-	// Scanned holds each file back until the tenant's scanner has accepted it.
+	// Scanned is set if the tenant has a file scanner. New files are then quarantined until it accepts
+	// them.
 	Scanned = policy.NewBool("scanned", false, policy.Setting[bool]{ServerSet: true,
-		About: "says that the tenant has a scanner for files."})
+		About: "indicates that the tenant has a file scanner."})
 )
 
-// A ref is the number of a file's owner and its id, encrypted with the secret of the store. So it leads
-// to the owner without a row, and does not tell readers who has made an unsigned post.
+// refOf returns a file's ref: the owner's number and the file ID, encrypted with the store's secret. The
+// server can find the owner without a lookup, but readers cannot identify the author of an unsigned post.
 
 func refOf(v entity.Viewer, owner, id uint64) string {
 	block := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, owner), id)
@@ -110,7 +111,7 @@ func refOf(v entity.Viewer, owner, id uint64) string {
 	return conversation.FilePrefix + hex.EncodeToString(block)
 }
 
-// parseRef is the reverse of refOf. If the text is no ref, owner is 0.
+// parseRef is the inverse of refOf. It returns a zero owner if ref is invalid.
 func parseRef(v entity.Viewer, ref string) (owner, id uint64) {
 	digits, ours := strings.CutPrefix(ref, conversation.FilePrefix)
 	block, err := hex.DecodeString(digits)
@@ -127,16 +128,13 @@ func parseRef(v entity.Viewer, ref string) (owner, id uint64) {
 func refCipher(v entity.Viewer) cipher.Block {
 	c, err := aes.NewCipher(v.KeyedHash("file refs"))
 	if err != nil {
-		panic(err) // Not possible: a seal has the length of a key.
+		panic(err) // Unreachable: a keyed hash is a valid AES key.
 	}
 	return c
 }
 
-// objectOf returns the name of the object to which a file is uploaded. It does not lead back to the owner,
-// because the files of others may use it longer.
+// objectOf returns the name of the object that stores an upload. The name does not identify the owner,
+// because other users' files may share the object and outlive this file.
 func objectOf(v entity.Viewer, ref string) string {
 	return hex.EncodeToString(v.KeyedHash("file objects", ref)[:aes.BlockSize])
 }
-
-// errNotFound is the answer for a file that does not exist, and for one that the caller may not know of.
-func errNotFound() error { return entity.Errorf(entity.NotFound, "there is no such file") }

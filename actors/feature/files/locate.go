@@ -10,11 +10,12 @@ import (
 	"kith/actors/user"
 )
 
-// locate runs on the caller, for every fetch, and twice a second while it lasts. Nothing is cached.
+// locate authorizes a download. It runs on the caller's entity when the download starts, and twice a
+// second until it ends. Results are never cached.
 func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, error) {
 	owner, id := parseRef(v, req.File.GetRef())
 	if owner == 0 {
-		return nil, errNotFound()
+		return nil, errFileNotFound
 	}
 	name, err := requireVisibleAt(v, req.File, owner)
 	if err != nil {
@@ -27,30 +28,31 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	return &pb.LocateFileResponse{Object: found.Object, Metadata: found.Metadata, Name: cmp.Or(name, found.Name)}, nil
 }
 
-// requireVisibleAt returns an error unless the caller may see a file at a place. name is what it is called there.
+// requireVisibleAt returns an error unless the caller may see the file in the given context. For a
+// document attachment, it also returns the file name from the message.
 func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err error) {
 	switch {
-	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A key that moderates gets what was reported, and reads nothing else.
-		return "", errNotFound()
+	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A server key cannot read avatars or attachments directly.
+		return "", errFileNotFound
 	case at.UserId != "":
 		card := user.Cards(v, []user.CardQuery{{UserID: at.UserId, Via: at.ConversationId}})[0]
 		if card.Err != nil {
 			return "", card.Err
 		}
 		if card.Reply.Avatar != at.Ref || entity.UserNumber(v.Self().Tenant, at.UserId) != owner {
-			return "", errNotFound()
+			return "", errFileNotFound
 		}
 	case at.ConversationId != 0 && at.Seq == 0:
 		shown, err := entity.Ask[*pb.MayFetchTribeFileResponse](v, &pb.MayFetchTribeFileRequest{ConversationId: at.ConversationId, Ref: at.Ref})
 		if err == nil && !shown.Yes {
-			err = errNotFound()
+			err = errFileNotFound
 		}
 		return "", err
 	case at.ConversationId != 0:
 		carried, err := entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err
 	case owner != v.Self().ID:
-		return "", errNotFound()
+		return "", errFileNotFound
 	}
 	return "", nil
 }
@@ -63,7 +65,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 	case message.Revoked:
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
-		return nil, errNotFound()
+		return nil, errFileNotFound
 	case message.Content.GetImage().GetOnce():
 		if err := requireOpen(v, req.Seq, me); err != nil {
 			return nil, err
@@ -73,26 +75,26 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
 }
 
-// find runs on the owner. Others have been checked by whoever asks.
+// find runs on the file's owner. It assumes that the caller's access has already been checked.
 func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, error) {
 	f, ok := user.Files.Get(v, pb.OwnFileKey{Id: req.Id})
 	mine := v.Caller().Number == req.Owner
 	switch {
 	case !ok || user.IsErased(v):
-		return nil, entity.Errorf(entity.Expired, "this file was deleted")
+		return nil, errFileDeleted
 	case f.State == pb.OwnFile_UPLOADING:
-		return nil, entity.Errorf(entity.Conflict, "the upload of this file is not complete")
+		return nil, errUploadIncomplete
 	case f.State == pb.OwnFile_REFUSED:
-		return nil, errRefused()
+		return nil, errFileRejected
 	case awaitsScan(v, f) && !mine:
-		return nil, entity.Errorf(entity.Conflict, "this file is being checked; try again in a moment")
+		return nil, errFileScanPending
 	}
 	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: blobIndexName(f.Content), Content: f.Content})
 	if err != nil {
 		return nil, err
 	}
 	resp := &pb.LocateFileResponse{Object: index.Object, Metadata: f.Metadata}
-	if resp.Object == "" { // The tell is on its way there.
+	if resp.Object == "" { // RetainBlob has not reached the index yet.
 		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
 	}
 	if mine {

@@ -11,32 +11,34 @@ import (
 	"kith/actors/user"
 )
 
-// These functions are for backups and checks. They read the rows of a whole store, outside of Steps.
+// The functions in this file support backups and integrity checks. They scan the whole store outside of
+// Steps.
 
-// An Object is one that the rows of a store name.
+// An Object is a stored object that the store's rows refer to.
 type Object struct {
 	Tenant entity.Tenant
 	Name   string
-	Bytes  uint64 // 0: it belongs to an unfinished upload, so it need not exist
+	Bytes  uint64 // zero for an unfinished upload, whose object may not exist
 
-	// MatchesHash reports whether the SHA-256 of its bytes is right. nil: that is not known.
+	// MatchesHash reports whether hash is the object's expected SHA-256. It is nil if the expected hash is
+	// unknown.
 	MatchesHash func(hash []byte) (bool, error)
 }
 
-// inventoryBatch is the number of rows or entities that one View reads: far less than step_reads.
+// inventoryBatch limits the rows or entities read per View, to stay well below step_reads.
 const inventoryBatch = 500
 
-// An inventory is one call of Objects.
+// inventory holds the state of one scan of the store.
 type inventory struct {
 	registry *entity.Registry
 	rows     entity.Reader
-	policy   policy.Policy // It only bounds the rows of a View, and tenants that are not served have none.
+	policy   policy.Policy // Supplies only the read limits, since unconfigured tenants have no policy.
 	yield    func(Object) error
 }
 
-// Objects calls yield with each object that a store needs, until that fails. One may come twice. From the
-// beginning of its upload until it is discarded, an object is named at every moment: by the row of the upload,
-// by the tell to its blob index, and by the blob index.
+// Objects calls yield for every object that the store refers to, and stops at the first error. It may
+// report an object twice but never misses one: from upload to deletion, an object is always referenced by
+// its upload's row, a pending RetainBlob tell or the blob index.
 func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) error) error {
 	in := &inventory{registry: registry, rows: rows, yield: yield}
 	in.policy, _ = policy.Profile("dev")
@@ -57,7 +59,7 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 	return in.inFlight()
 }
 
-// StoredBytes returns the size of the objects on the blob indexes of a tenant.
+// StoredBytes returns the total size of a tenant's objects after deduplication.
 func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (bytes uint64, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
@@ -69,7 +71,8 @@ func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant,
 	return bytes, err
 }
 
-// EverStored reports whether a tenant has objects, or has had some, whose deletion may still wait.
+// EverStored reports whether a tenant has ever stored an object, including objects that may still be
+// pending deletion.
 func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (ever bool, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
@@ -80,7 +83,8 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 	return ever, err
 }
 
-// PendingDeletions returns the events of discarded objects that are still to be deleted: at most inventoryBatch of each blob index.
+// PendingDeletions returns the ObjectDiscarded events whose objects have not been deleted yet, up to
+// inventoryBatch per shard.
 func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
@@ -96,7 +100,8 @@ func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Te
 	return all, err
 }
 
-// UnfinishedUploads calls yield for each user with the objects of their unfinished uploads, until that fails.
+// UnfinishedUploads calls yield once per user with the object names of that user's unfinished uploads. It
+// stops at the first error.
 func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
 	in := &inventory{registry: registry, rows: rows}
 	in.policy, _ = policy.Profile("dev")
@@ -112,7 +117,8 @@ func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func
 	return err
 }
 
-// unfinished begins with the latest files, so most users cost a row or a few.
+// unfinished returns the object names of a user's unfinished uploads. It scans newest first, so it usually
+// reads only a few rows.
 func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 	last := pb.OwnFileKey{Id: math.MaxUint64}
 	err = in.pages(ref, func(v *entity.View) (_ []Object, more bool) {
@@ -134,7 +140,7 @@ func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 	return names, err
 }
 
-// object returns an object of an entity's tenant. content is empty if it is not known.
+// object builds an Object. content is its keyed hash, or empty if unknown.
 func (in *inventory) object(of entity.Ref, name string, bytes uint64, content string) Object {
 	o := Object{Tenant: of.Tenant, Name: name, Bytes: bytes}
 	if content != "" {
@@ -172,8 +178,8 @@ func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error 
 	}
 }
 
-// owner finds the unfinished uploads of a user, and the files that no blob index knows: after a salvage these are
-// still served from the object of their upload.
+// owner yields the objects of a user's unfinished uploads and of files missing from the blob index. Such
+// files can exist after a salvage, and are served from their original upload objects.
 func (in *inventory) owner(ref entity.Ref) error {
 	var last pb.OwnFileKey
 	var unread error
@@ -199,7 +205,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 	return errors.Join(err, unread)
 }
 
-// inFlight finds the objects that are on their way to a blob index.
+// inFlight yields the objects named by undelivered RetainBlob tells.
 func (in *inventory) inFlight() (failed error) {
 	each := func(t *entity.Tell) bool {
 		if req, ok := t.Call.Req.(*pb.RetainBlobRequest); ok && failed == nil {
@@ -215,7 +221,7 @@ func (in *inventory) inFlight() (failed error) {
 	return failed
 }
 
-// pages yields what page finds in an entity, until it has no more.
+// pages calls page repeatedly, each time with a new View, and yields the objects that it returns.
 func (in *inventory) pages(ref entity.Ref, page func(v *entity.View) (found []Object, more bool)) error {
 	for more := true; more; {
 		var found []Object

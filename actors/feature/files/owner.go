@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// minWeight is what even the smallest file takes of a quota, so that their number is limited, too.
+	// minWeight is the minimum quota charge per file, which also limits the number of files.
 	minWeight = 16 << 10
-	// closeWait is the time between the moment when a file cannot be sent any more, and its deletion. A
-	// message that was accepted just before is counted by a tell, which takes milliseconds.
+	// closeWait is the grace period between marking a file as unsendable and deleting it. It lets the Use
+	// tell of a just-accepted message arrive, which normally takes milliseconds.
 	closeWait = 10 * time.Second
-	// filesBatch is the number of files, or of messages with up to twenty, that one Step changes.
+	// filesBatch limits the files or messages that one Step updates. A message has up to 20 files.
 	filesBatch = 40
 )
 
 var spaces = entity.OneRow[pb.FileSpace]()
 
-// own returns a file of the user of this entity.
+// own looks up ref among this user's files.
 func own(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 	owner, id := parseRef(v, ref)
 	if owner == v.Self().ID {
@@ -33,10 +33,10 @@ func own(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 			return id, f, nil
 		}
 	}
-	return 0, nil, errNotFound()
+	return 0, nil, errFileNotFound
 }
 
-// put stores a file, and updates the space and the file's timer.
+// put stores a file and updates its expiry timer and the user's storage usage.
 func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	key := pb.OwnFileKey{Id: id}
 	switch end := endOf(tx, id, f); {
@@ -53,7 +53,7 @@ func put(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	user.Files.Put(tx, key, f)
 }
 
-// endOf returns when something has to happen to a file, in Unix milliseconds; 0: never.
+// endOf returns when the file's expiry timer should fire, in Unix milliseconds, or 0 if it never expires.
 func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 	switch life := conversation.FileTTL.Of(tx); {
 	case f.Closing:
@@ -67,7 +67,8 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 	}
 }
 
-// count updates the space for a change of a file. nil: it does not exist.
+// count updates the user's storage usage when a file changes from old to f. old is nil for a new file, and
+// f is nil for a deleted file.
 func count(tx *entity.Tx, old, f *pb.OwnFile) {
 	if weight(old) == weight(f) && uploading(old) == uploading(f) {
 		return
@@ -100,7 +101,7 @@ func objectBytes(f *pb.FileMetadata) uint64 {
 	return f.GetBytes() + f.GetMediumBytes() + f.GetSmallBytes()
 }
 
-// drop deletes a file.
+// drop deletes a file and releases its object, quota and timer.
 func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	key := pb.OwnFileKey{Id: id}
 	discard(tx, id, f)
@@ -109,8 +110,8 @@ func drop(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFileRequest{})
 }
 
-// discard gives up the bytes of a file. An upload may have an object, too: the server may have stopped
-// just before it could say so.
+// discard releases a file's object. Even an unfinished upload may have one, if the server stopped between
+// storing it and calling Finish.
 func discard(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	switch f.State {
 	case pb.OwnFile_UPLOADING:
@@ -153,7 +154,7 @@ func deleteOwn(tx *entity.Tx, req *pb.DeleteFileRequest) (*pb.DeleteFileResponse
 	case err != nil:
 		return nil, err
 	case avatar(tx) == req.Ref:
-		return nil, entity.Errorf(entity.Conflict, "this is the picture of your profile; choose another one first")
+		return nil, errFileIsProfilePhoto
 	}
 	drop(tx, id, f)
 	return &pb.DeleteFileResponse{}, nil
@@ -168,27 +169,27 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		}
 		facts := f.Metadata.CloneVT()
 		if awaitsScan(v, f) {
-			facts.Blur = nil // It would stay in the message if the scanner refuses the image.
+			facts.Blur = nil // The preview would remain in the message if the scanner rejected the image.
 		}
 		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Metadata: facts, Content: f.Content})
 	}
 	return resp, nil
 }
 
-// usable returns a file that the user can put into a message or their profile.
+// usable returns the user's file for ref, or an error if it cannot be used in a message or profile.
 func usable(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 	switch id, f, err = own(v, ref); {
 	case err != nil || f.Closing:
-		return 0, nil, entity.Errorf(entity.NotFound, "you have no such file; upload it again")
+		return 0, nil, errUploadNotFound
 	case f.State == pb.OwnFile_UPLOADING:
-		return 0, nil, entity.Errorf(entity.Conflict, "the upload of this file is not complete")
+		return 0, nil, errUploadIncomplete
 	case f.State == pb.OwnFile_REFUSED:
-		return 0, nil, errRefused()
+		return 0, nil, errFileRejected
 	}
 	return id, f, nil
 }
 
-// use counts a use of a file that begins or ends, unless the file was deleted.
+// use adjusts a file's reference count. It does nothing if the file was deleted.
 func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 	key := pb.OwnFileKey{Id: req.Id}
 	if !user.Files.Has(tx, key) {
@@ -218,9 +219,9 @@ func expire(tx *entity.Tx, req *pb.ExpireFileRequest) (*pb.ExpireFileResponse, e
 		return &pb.ExpireFileResponse{}, nil
 	}
 	f := old.CloneVT()
-	f.At = min(f.At, now) // The clock may have been ahead.
+	f.At = min(f.At, now) // The clock may have been set back since the upload.
 	switch end := endOf(tx, req.Id, f); {
-	case end == 0 || end > now: // The timer has run early.
+	case end == 0 || end > now: // The timer fired early.
 	case f.Uses == 0 && !f.Closing:
 		f.Closing = true
 	default:
@@ -257,8 +258,8 @@ func avatar(v entity.Viewer) string {
 	return p.GetAvatar()
 }
 
-// beforeChangeProfile counts the image of the profile as a use. That is counted in the next Step, when the profile
-// has changed, because file_ttl does not apply to it.
+// beforeChangeProfile moves a file reference from the old avatar to the new one. The update runs in the
+// next Step, after the profile has changed, so that endOf sees which file is exempt from file_ttl.
 func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	old := avatar(tx)
 	if req.Avatar == nil || *req.Avatar == old {
@@ -270,7 +271,7 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 			return err
 		}
 		if f.Metadata.Kind != pb.FileMetadata_IMAGE {
-			return entity.Errorf(entity.Invalid, "this file is not a picture")
+			return errProfilePhotoNotImage
 		}
 		tx.Continue(&pb.UseFileRequest{Id: id})
 	}
@@ -280,7 +281,8 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	return nil
 }
 
-// beforeEraseAccountPage deletes the next files of an erased person. The erasure goes on until they have none.
+// beforeEraseAccountPage deletes one batch of an erased user's files. Erasure continues until none are
+// left.
 func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
 	if !user.IsErased(tx) {
 		return nil
@@ -295,16 +297,16 @@ func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error 
 	return nil
 }
 
-// checkOwn counts the space again.
+// checkOwn verifies the user's storage counters, and that every unused file has an expiry timer.
 func checkOwn(v *entity.View, report func(sentence string)) {
 	bytes, uploads := uint64(0), uint32(0)
 	for _, f := range user.Files.Scan(v, nil) {
 		bytes, uploads = bytes+weight(f), uploads+uploading(f)
 		if f.Uses == 0 && f.Due == 0 {
-			report("there is a file that nothing uses, and no timer for it")
+			report("an unused file has no expiry timer")
 		}
 	}
 	if space, _ := spaces.Get(v); space.GetBytes() != bytes || space.GetUploads() != uploads {
-		report(fmt.Sprintf("the files take %d bytes and %d are unfinished, but %d and %d are counted", bytes, uploads, space.GetBytes(), space.GetUploads()))
+		report(fmt.Sprintf("the user has %d bytes of files and %d unfinished uploads, but the counters are %d and %d", bytes, uploads, space.GetBytes(), space.GetUploads()))
 	}
 }

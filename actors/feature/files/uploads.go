@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// maxMimeBytes bounds a media type. 127 for each half, as in RFC 6838.
+	// maxMimeBytes limits a media type. RFC 6838 allows 127 characters each for the type and subtype.
 	maxMimeBytes = 255
-	// idsPerMilli leaves room between two ids. They rise with the time, so the next person with an erased
-	// user id, and a restored store, get none that an old message has.
+	// idsPerMilli is the number of file IDs per millisecond. IDs are time-based so that they never collide
+	// with refs in old messages, even after a restore or the reuse of an erased user ID.
 	idsPerMilli = 1 << 12
-	// contentBytes is the length of the keyed hash by which equal files are found.
+	// contentBytes is the length of the keyed hash used for deduplication.
 	contentBytes = 20
-	// A scanner without an answer is asked again after half of the time that the file has waited, within these bounds.
+	// An inconclusive scan is retried after half the file's age, clamped to this range.
 	minRescan, maxRescan = 2 * time.Second, 15 * time.Minute
 )
 
@@ -41,21 +41,21 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 	return &pb.BeginFileResponse{Ref: refOf(tx, tx.Self().ID, space.LastId), Until: f.Due}, nil
 }
 
-// admit returns an error if there is no room for a new file.
+// admit validates a new upload and checks it against the user's and the tenant's limits.
 func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 	switch most := uint64(maxFileBytes.Of(tx)); {
 	case most == 0:
-		return entity.Errorf(entity.Denied, "files cannot be uploaded here")
+		return errUploadsDisabled
 	case f.Length == 0:
-		return entity.Errorf(entity.Invalid, "the file is empty")
+		return errFileEmpty
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
-		return entity.Errorf(entity.Invalid, "this is not a media type")
+		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
 	case f.Length > most:
-		return entity.Errorf(entity.TooLarge, "a file has at most %d MiB", most/mib)
+		return errFileTooLarge.With(most / mib)
 	case space.Bytes+weight(f) > uint64(quotaBytes.Of(tx)):
-		return entity.Errorf(entity.TooLarge, "your files can take at most %d MiB; delete some of them first", quotaBytes.Of(tx)/mib)
+		return errFileQuotaExceeded.With(quotaBytes.Of(tx) / mib)
 	case int(space.Uploads) >= maxUploads.Of(tx):
-		return entity.Errorf(entity.TooLarge, "you can have at most %d unfinished uploads; finish or delete some of them first", maxUploads.Of(tx))
+		return errTooManyUploads.With(maxUploads.Of(tx))
 	}
 	if err := tx.ChargeUpload(int64(weight(f))); err != nil {
 		return err
@@ -76,14 +76,14 @@ func progress(tx *entity.Tx, req *pb.FileProgressRequest) (*pb.FileProgressRespo
 	if err != nil {
 		return nil, err
 	}
-	if len(req.Hash) > 0 { // Several nodes may complete one upload. None may replace the object, which other files may share by then.
+	if len(req.Hash) > 0 { // Nodes can race to complete an upload, and must not overwrite a shared object with different content.
 		content := contentOf(tx, req.Hash)
 		if f.Promised != "" && f.Promised != content {
-			return nil, entity.Errorf(entity.Invalid, "this upload has had two different contents; send the file again")
+			return nil, errUploadContentMismatch
 		}
 		f.Promised = content
 	}
-	f.Received = min(req.Received, f.Length-1) // A client takes the last byte for the end, which only Finish is.
+	f.Received = min(req.Received, f.Length-1) // Only Finish may report the full length, which clients treat as completion.
 	put(tx, id, f)
 	return &pb.FileProgressResponse{}, nil
 }
@@ -93,7 +93,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if err := requireTenantCapacity(tx, f.Length); err != nil { // Many may have begun when there was room for one.
+	if err := requireTenantCapacity(tx, f.Length); err != nil { // Concurrent uploads may have used up the space since Begin.
 		return nil, err
 	}
 	f.State, f.Received, f.ClaimedMime, f.Metadata = pb.OwnFile_READY, f.Length, "", req.Metadata
@@ -107,19 +107,19 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	return &pb.FinishFileResponse{}, nil
 }
 
-// contentOf returns the name under which files with a SHA-256 are on their blob index.
+// contentOf returns the blob index key for a SHA-256 hash.
 func contentOf(v entity.Viewer, hash []byte) string {
 	return hex.EncodeToString(v.KeyedHash("file contents", string(hash))[:contentBytes])
 }
 
-// unfinished returns an upload for changes.
+// unfinished returns a mutable copy of an unfinished upload.
 func unfinished(tx *entity.Tx, ref string) (uint64, *pb.OwnFile, error) {
 	id, f, err := own(tx, ref)
 	switch {
 	case err != nil:
 		return 0, nil, err
 	case f.State != pb.OwnFile_UPLOADING:
-		return 0, nil, entity.Errorf(entity.Conflict, "this upload is complete already")
+		return 0, nil, errUploadAlreadyComplete
 	}
 	return id, f.CloneVT(), nil
 }
@@ -139,9 +139,9 @@ func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse,
 func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanResponse, error) {
 	id, f, err := own(tx, req.Ref)
 	if err != nil || f.State != pb.OwnFile_HELD {
-		return &pb.RecordScanResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.
+		return &pb.RecordScanResponse{}, nil //nolint:nilerr // The file was deleted, or this result is a duplicate.
 	}
-	if req.Undecided { // A timer for each file, so that none waits behind another.
+	if req.Undecided { // Retry with a per-file timer, so that one file cannot block the queue.
 		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, minRescan), maxRescan)
 		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(wait), &pb.RescanFileRequest{Ref: req.Ref})
 		return &pb.RecordScanResponse{}, nil
@@ -162,11 +162,8 @@ func rescan(tx *entity.Tx, req *pb.RescanFileRequest) (*pb.RescanFileResponse, e
 	return &pb.RescanFileResponse{}, nil
 }
 
-// awaitsScan reports whether a file waits for the scanner. If the operator has removed that, none does.
+// awaitsScan reports whether f is quarantined. Removing the scanner from the configuration releases all
+// files.
 func awaitsScan(v entity.Viewer, f *pb.OwnFile) bool {
 	return f.State == pb.OwnFile_HELD && Scanned.Of(v)
-}
-
-func errRefused() error {
-	return entity.Errorf(entity.Denied, "this file was checked and is not allowed here")
 }

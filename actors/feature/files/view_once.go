@@ -8,16 +8,17 @@ import (
 	"kith/actors/pb"
 )
 
-// openFor is how long the device that has opened an image can fetch it. A minute: a connection may break.
+// openFor is how long a device can download a view-once image after opening it. It allows for a retry
+// after a dropped connection.
 const openFor = time.Minute
 
 var openings = entity.TableBy[pb.OpenedOnceKey]()
 
-// beginOnce completes the row of a new image that opens once. Its recipients are the members of this moment.
+// beginOnce initializes the row of a new view-once image. The recipients are the current members.
 func beginOnce(tx *entity.Tx, seq uint64, row *pb.MessageFiles) error {
 	info := conversation.Of(tx)
 	if info.Large || conversation.HidesMembers(tx) {
-		return entity.Errorf(entity.Denied, "pictures that open once are only for direct conversations and small groups")
+		return errViewOnceNotAllowed
 	}
 	row.Unopened = max(1, info.Members) - 1
 	closeAt(tx, seq, row, tx.Now().Add(viewOnceTTL.Of(tx)))
@@ -34,7 +35,7 @@ func endOnce(tx *entity.Tx, seq uint64) {
 	tx.CancelTimer(pb.MessageFilesKey{Seq: seq}.AppendTo(nil), &pb.CloseOnceRequest{})
 }
 
-// open emits no event: that would be a read receipt which nobody can turn off.
+// open emits no event, because that would act as a read receipt that users cannot turn off.
 func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) {
 	me, err := mayOpen(tx, req.Seq)
 	if err != nil {
@@ -43,7 +44,7 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	row := attached.Edit(tx, pb.MessageFilesKey{Seq: req.Seq})
 	owner, id := parseRef(tx, row.Refs[0])
 	if _, err := entity.Ask[*pb.LocateFileResponse](tx, &pb.FindFileRequest{Owner: owner, Id: id}); err != nil {
-		return nil, err // The only look must not be spent on an image that waits for the scanner.
+		return nil, err // Do not use up the single view on an image that is still quarantined.
 	}
 	openings.Put(tx, pb.OpenedOnceKey{Seq: req.Seq, Member: me.Number}, &pb.OpenedOnce{At: tx.Now().UnixMilli(), Device: tx.Caller().Device})
 	row.Unopened -= min(1, row.Unopened)
@@ -62,8 +63,8 @@ func openable(v *entity.View, req *pb.OpenableRequest) (*pb.OpenableResponse, er
 	return &pb.OpenableResponse{Yes: err == nil}, nil
 }
 
-// mayOpen returns the caller's row, or why they cannot open an image. The author gets the same answer
-// whether it was opened or not.
+// mayOpen returns the caller's membership, or an error if the caller cannot open the view-once image at
+// seq. The author's error does not reveal whether anyone has opened it.
 func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	me, err := conversation.RequireFileAccess(v)
 	if err != nil {
@@ -78,29 +79,25 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	case message.Revoked:
 		return nil, conversation.ErrRevoked.With(seq)
 	case row.GetUntil() == 0:
-		return nil, entity.Errorf(entity.Invalid, "message %d has no picture that opens once", seq)
+		return nil, errNotViewOnce.With(seq)
 	case event.By == me.UserId || me.Since >= seq:
-		return nil, entity.Errorf(entity.Expired, "only those to whom this picture was sent can open it")
+		return nil, errNotViewOnceRecipient
 	case row.Closed || openings.Has(v, pb.OpenedOnceKey{Seq: seq, Member: me.Number}):
-		return nil, errOpened()
+		return nil, errViewOnceExpired
 	}
 	return me, nil
 }
 
-// requireOpen returns an error unless the caller's device has just opened an image.
+// requireOpen returns an error unless the caller's device opened the image within the last openFor.
 func requireOpen(v entity.Viewer, seq uint64, me *pb.Member) error {
 	opened, ok := openings.Get(v, pb.OpenedOnceKey{Seq: seq, Member: me.Number})
 	switch since := v.Now().Sub(time.UnixMilli(opened.GetAt())); {
 	case !ok:
-		return entity.Errorf(entity.Denied, "this picture opens once: call Files.Open first")
+		return errViewOnceNotOpened
 	case opened.Device != v.Caller().Device || since.Abs() > openFor:
-		return errOpened()
+		return errViewOnceExpired
 	}
 	return nil
-}
-
-func errOpened() error {
-	return entity.Errorf(entity.Expired, "this picture opens once, and cannot be opened any more")
 }
 
 func closeOnce(tx *entity.Tx, req *pb.CloseOnceRequest) (*pb.CloseOnceResponse, error) {
@@ -109,7 +106,7 @@ func closeOnce(tx *entity.Tx, req *pb.CloseOnceRequest) (*pb.CloseOnceResponse, 
 	if row.Until == 0 || row.Closed {
 		return &pb.CloseOnceResponse{}, nil
 	}
-	if wait := time.UnixMilli(row.Until).Sub(tx.Now()); wait > 0 { // The timer has run early, or a clock that was ahead has set it.
+	if wait := time.UnixMilli(row.Until).Sub(tx.Now()); wait > 0 { // The timer fired early, or the clock was set back.
 		closeAt(tx, req.Seq, row, tx.Now().Add(min(wait, viewOnceTTL.Of(tx))))
 	} else {
 		row.Closed = true

@@ -15,7 +15,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is live locations.
+// Feature registers the Live service.
 var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 	entity.Command(start),
 	entity.Command(stop),
@@ -46,26 +46,29 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 
 var (
 	enabled = policy.NewBool("live_locations", true, policy.Setting[bool]{
-		About: "lets people show the members of a conversation where they are, for a time that they choose."})
+		About: "lets users share their live location with a conversation for a limited time."})
 	maxDuration = policy.NewDuration("live_max_duration", 24*time.Hour, policy.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
-		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
+		About: "limits how long a live location can be shared, so that sharing ends even if the user forgets about it."})
 
 	purpose = policy.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
 )
 
 const (
 	minDuration = time.Minute
-	// maxMembers bounds a group in which a live location begins. The sender's rules are read for each of them at each Move.
+	// maxMembers is the largest group in which sharing can start. Every Move evaluates the sender's
+	// privacy rules for each member.
 	maxMembers = 200
-	// maxShares bounds the live locations in one conversation. A Move is compared with each of them.
+	// maxShares limits the live locations in one conversation, because every Move checks the distance to
+	// each of them.
 	maxShares = 20
-	// clockSlack is how far the server's clock may be corrected without ending the longest live locations.
+	// clockSlack is how far the server's clock can be set back without ending live locations of the
+	// maximum duration.
 	clockSlack = time.Hour
 )
 
 var shares = entity.TableBy[pb.LiveShareKey]()
 
-// A share is a row with its key.
+// share is a LiveShare row with its key.
 type share struct {
 	pb.LiveShareKey
 	row *pb.LiveShare
@@ -79,20 +82,20 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	lasts, most := time.Duration(req.Seconds)*time.Second, maxDuration.Of(tx)
 	switch info := conversation.Of(tx); {
 	case !enabled.Of(tx):
-		return nil, entity.Errorf(entity.Unsupported, "live locations are not offered here")
+		return nil, errLiveLocationsDisabled
 	case conversation.HidesMembers(tx):
-		return nil, entity.Errorf(entity.Denied, "a live location is only for direct conversations and groups")
+		return nil, errLiveLocationNotAllowed
 	case info.Large || info.Members > maxMembers:
-		return nil, entity.Errorf(entity.TooLarge, "this group has too many members for a live location")
+		return nil, errLiveLocationGroupTooLarge
 	case lasts < minDuration || lasts > most:
-		return nil, entity.Errorf(entity.Invalid, "a live location lasts from a minute to %s", conversation.FormatDuration(most))
+		return nil, errInvalidLiveLocationDuration.With(int(most.Minutes()))
 	}
 	may, err := entity.Ask[*pb.MayStartLiveResponse](tx, &pb.MayStartLiveRequest{ConversationId: tx.Self().ID})
 	if err != nil {
 		return nil, err
 	}
 	if endOf(tx, me); len(all(tx)) >= maxShares {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d people can share a live location in one conversation", maxShares)
+		return nil, errTooManyLiveLocationsInChat.With(maxShares)
 	}
 	seq := tx.Emit(&pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Live{Live: &pb.LiveLocation{Seconds: req.Seconds}}}})
 	s := share{pb.LiveShareKey{Seq: seq, Member: me.Number}, &pb.LiveShare{Until: tx.Now().Add(lasts).UnixMilli(), Source: may.Source}}
@@ -102,7 +105,8 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	return &pb.StartLiveResponse{Seq: seq, Until: s.row.Until}, nil
 }
 
-// stop also accepts former members, and what has ended: a Stop that has waited for a connection is no mistake.
+// stop succeeds for former members and for shares that have already ended, because a client may have
+// queued the call while offline.
 func stop(tx *entity.Tx, req *pb.StopLiveRequest) (*pb.StopLiveResponse, error) {
 	me, err := conversation.RequireReader(tx)
 	if err != nil {
@@ -130,8 +134,8 @@ func all(v entity.Viewer) (found []share) {
 	return found
 }
 
-// isExpired does not wait for the timer, which may be late. A row that would last longer than any may was written by a
-// clock that was ahead, or under another policy.
+// isExpired reports whether s has ended, even if its timer is late. A share that would exceed the maximum
+// duration also counts as expired: it was created under a wrong clock or an earlier policy.
 func (s share) isExpired(v entity.Viewer) bool {
 	left := time.UnixMilli(s.row.Until).Sub(v.Now())
 	return left <= 0 || left > maxDuration.Of(v)+clockSlack
@@ -143,7 +147,8 @@ func (s share) setTimer(tx *entity.Tx) {
 
 func (s share) timer() entity.Key { return entity.Key(nil).U64(s.Seq) }
 
-// end deletes the point. It emits no event: in the hook of a removal, the removed member would get it after their last one.
+// end deletes the share and signals LiveEnded. It emits no stored event, because a member who is being
+// removed would receive it after what must be their final event.
 func (s share) end(tx *entity.Tx) {
 	shares.Delete(tx, s.LiveShareKey)
 	tx.CancelTimer(s.timer(), &pb.EndLiveRequest{})
@@ -154,7 +159,7 @@ func (s share) end(tx *entity.Tx) {
 			readers = append(readers, key.User)
 		}
 	}
-	tx.SignalAnonymous(readers, &pb.LiveEnded{Seq: s.Seq}) // It may be the sender's guardian who has ended it.
+	tx.SignalAnonymous(readers, &pb.LiveEnded{Seq: s.Seq}) // Anonymous, because the caller may be the sender's guardian.
 }
 
 func endIf(tx *entity.Tx, ends func(share) bool) {
@@ -165,7 +170,7 @@ func endIf(tx *entity.Tx, ends func(share) bool) {
 	}
 }
 
-// endOf ends the live location of a member, who may be nil.
+// endOf ends m's live location, if any. m may be nil.
 func endOf(tx *entity.Tx, m *pb.Member) {
 	endIf(tx, func(s share) bool { return s.Member == m.GetNumber() })
 }
@@ -196,8 +201,8 @@ func endAllShares[E entity.Message](tx *entity.Tx, _ E) error {
 	return nil
 }
 
-// beforeSetDirectBlocked ends the live location of somebody who blocks the other person of a direct conversation, to whom it looks like
-// a Stop. That of the other person goes on for nobody: its end would tell them of the block.
+// beforeSetDirectBlocked ends the blocker's live location, which looks like a normal Stop to the blocked
+// user. The blocked user's share continues without viewers, because ending it would reveal the block.
 func beforeSetDirectBlocked(tx *entity.Tx, req *pb.SetDirectBlockedRequest) error {
 	if m, _ := conversation.Member(tx, tx.Caller().User); req.Blocked {
 		endOf(tx, m)
@@ -214,7 +219,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 func check(v *entity.View, report func(sentence string)) {
 	for _, s := range all(v) {
 		if _, here := conversation.Member(v, conversation.Name(v, s.Member)); !here {
-			report(fmt.Sprintf("the live location of message %d is that of somebody who is not a member", s.Seq))
+			report(fmt.Sprintf("the live location of message %d belongs to a non-member", s.Seq))
 		}
 	}
 }

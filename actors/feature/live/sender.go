@@ -8,7 +8,8 @@ import (
 	"kith/actors/user"
 )
 
-// maxOwn bounds the conversations in which one person shares a live location. Their device sends each point to each.
+// maxOwn limits a user's simultaneous live locations, because the device sends every update to each
+// conversation.
 const maxOwn = 10
 
 var owned = entity.TableBy[pb.OwnLiveShareKey]()
@@ -18,15 +19,15 @@ func mayStart(v *entity.View, req *pb.MayStartLiveRequest) (*pb.MayStartLiveResp
 	case unmet != nil:
 		return nil, unmet
 	case !user.Consented(v, purpose):
-		return nil, entity.Errorf(entity.Denied, "agree first that the members of a conversation see where you are (Consents.Give)")
+		return nil, errLiveLocationConsentRequired
 	case full(v, req.ConversationId):
-		return nil, entity.Errorf(entity.TooLarge, "you can share a live location in at most %d conversations at a time", maxOwn)
+		return nil, errTooManyLiveLocations.With(maxOwn)
 	}
 	device := v.Caller().Device
 	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, RevokedThrough: revokedThrough(v, device)}}, nil
 }
 
-// full reports whether the user has no room for a live location in a conversation.
+// full reports whether the user already has maxOwn live locations in other conversations.
 func full(v entity.Viewer, conversation uint64) bool {
 	others := 0
 	for key := range owned.Scan(v, nil) {
@@ -42,13 +43,14 @@ func revokedThrough(v entity.Viewer, device string) int64 {
 	return user.RevokedThrough(dead, device)
 }
 
-// isSourceValid reports whether nothing has happened to the user that ends a live location.
+// isSourceValid reports whether the user may still share a live location from the given device.
 func isSourceValid(v entity.Viewer, from *pb.LiveSource) bool {
 	return enabled.Of(v) && user.Consented(v, purpose) && len(user.Requirements(v)) == 0 && !user.IsErased(v) &&
 		revokedThrough(v, from.GetDevice()) == from.GetRevokedThrough()
 }
 
-// note checks again what mayStart has: until now, nothing that happened to the user could find this live location.
+// note records or removes a share. It repeats the checks of mayStart, because a sign-out or consent
+// withdrawal since then could not have found this share to end it.
 func note(tx *entity.Tx, req *pb.NoteLiveRequest) (*pb.NoteLiveResponse, error) {
 	key := pb.OwnLiveShareKey{Conversation: req.ConversationId}
 	switch row, _ := owned.Get(tx, key); {
@@ -65,7 +67,8 @@ func note(tx *entity.Tx, req *pb.NoteLiveRequest) (*pb.NoteLiveResponse, error) 
 	return &pb.NoteLiveResponse{}, nil
 }
 
-// viewers runs on the sender. They have chosen the conversation, so its members count as acquainted.
+// viewers runs on the sender's entity. It treats members as acquaintances, because the sender chose to
+// share with this conversation.
 func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersResponse, error) {
 	resp := &pb.LiveViewersResponse{Lasts: isSourceValid(v, req.Source)}
 	if !resp.Lasts {
@@ -97,7 +100,7 @@ func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
 	return resp, nil
 }
 
-// endOwnShare ends a live location of the user. The conversation answers with a Note.
+// endOwnShare tells a conversation to end the user's live location. The conversation confirms with Note.
 func endOwnShare(tx *entity.Tx, key pb.OwnLiveShareKey, seq uint64) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.EndLiveRequest{Seq: seq})
 }
@@ -116,7 +119,8 @@ func onConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	return endOwnShares(tx, said)
 }
 
-// onDeviceSignedOut ends what a device can no longer keep true. It may have been a thief's.
+// onDeviceSignedOut ends the live locations of signed-out devices, which can no longer send updates and
+// may have been stolen.
 func onDeviceSignedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	for key, row := range owned.Scan(tx, nil) {
 		if row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId {

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -8,10 +9,11 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/user"
 	"kith/geo"
 )
 
-// The limits of a point and of an alert are those of Telegram.
+// These limits match Telegram's.
 const (
 	maxAccuracyMetres = 1500
 	maxHeading        = 360
@@ -19,13 +21,15 @@ const (
 )
 
 const (
-	// storeInterval is how often a point is stored for those who open the conversation later. While somebody waits for
-	// another to come near, each one is: they are compared.
+	// storeInterval is how often the position is stored for List. While a proximity alert is set, every
+	// update is stored so that distances are current.
 	storeInterval = time.Minute
-	// staleAfter is the age from which a point is not compared. A device that works sends one each minute.
+	// staleAfter is the age at which a position is ignored for proximity alerts. An active device reports
+	// at least once a minute.
 	staleAfter = 3 * time.Minute
-	// An approach is over when two people have been apart for apartFor. Apart is a quarter further than was asked for,
-	// and at least marginMetres. Fixes jump, and of two people in one car, one point is always some seconds older.
+	// An alert is rearmed once two users have been apart for apartFor. Apart means beyond the alert radius
+	// by 25% or marginMetres, whichever is greater. This hysteresis absorbs GPS jitter and the lag between
+	// two phones in the same car.
 	apartFor     = time.Minute
 	marginMetres = 50
 )
@@ -46,9 +50,9 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	old, ok := shares.Get(tx, key)
 	switch {
 	case !ok || share{key, old}.isExpired(tx):
-		return nil, errEnded()
+		return nil, errLiveLocationEnded
 	case old.Source.GetDevice() != tx.Caller().Device:
-		return nil, entity.Errorf(entity.Denied, "another of your devices says where you are")
+		return nil, user.ErrLocationOnOtherDevice
 	}
 	mine := share{key, old.CloneVT()}
 	mine.row.Point, mine.row.At, mine.row.NearM = point, tx.Now().UnixMilli(), req.NearM
@@ -62,12 +66,13 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 		return nil, answers[0].Err
 	}
 	if !answers[0].Reply.Lasts {
-		return nil, errEnded()
+		return nil, errLiveLocationEnded
 	}
 	audience, watched := answers[0].Reply.Users, false
 	tx.SignalTo(audience, &pb.LiveMoved{Seq: req.Seq, Point: point})
 	for i, other := range others {
-		// An alert says where the other one is. So does the time that it takes to store it.
+		// Require mutual visibility: both the alert and the latency of its write reveal the other user's
+		// position.
 		if they := other.sender(tx); len(answers[1+i].Reply.GetUsers()) > 0 && slices.Contains(audience, they) {
 			watched = true
 			checkProximity(tx, mine, other, []uint64{tx.Caller().Number, they})
@@ -79,33 +84,32 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	return &pb.MoveLiveResponse{}, nil
 }
 
-// validate returns the point without fields that this server does not know, which would be passed on and stored.
-// No error repeats it: errors are logged.
+// validate checks the request and returns a copy of its point without unknown fields, which would
+// otherwise be stored and relayed. Errors never include the coordinates, because errors are logged.
 func validate(req *pb.MoveLiveRequest) (*pb.LivePoint, error) {
 	p := req.Point
 	switch {
 	case p == nil || !toPoint(p).Valid():
-		return nil, entity.Errorf(entity.Invalid, "a location has a latitude from -90 to 90 and a longitude from -180 to 180")
+		return nil, conversation.ErrInvalidCoordinates
 	case p.AccuracyM > maxAccuracyMetres || p.Heading > maxHeading:
-		return nil, entity.Errorf(entity.Invalid, "accuracy_m is at most %d, and heading at most %d", maxAccuracyMetres, maxHeading)
+		return nil, entity.ErrFieldInvalid.With("point.accuracy_m", fmt.Sprintf("must be at most %d, and point.heading at most %d", maxAccuracyMetres, maxHeading))
 	case req.NearM > maxNearMetres:
-		return nil, entity.Errorf(entity.Invalid, "near_m is at most %d", maxNearMetres)
+		return nil, entity.ErrFieldInvalid.With("near_m", fmt.Sprintf("must be at most %d", maxNearMetres))
 	}
 	return &pb.LivePoint{Latitude: p.Latitude, Longitude: p.Longitude, AccuracyM: p.AccuracyM, Heading: p.Heading}, nil
 }
 
 func toPoint(p *pb.LivePoint) geo.Point { return geo.Point{Lat: p.Latitude, Lng: p.Longitude} }
 
-func errEnded() error { return entity.Errorf(entity.NotFound, "this live location has ended") }
-
-// within reports whether a time in Unix milliseconds was less than a span ago. One in the future is from a wrong clock.
+// within reports whether at, in Unix milliseconds, is less than span ago. It returns false for a future
+// time, which indicates a wrong clock.
 func within(v entity.Viewer, at int64, span time.Duration) bool {
 	age := v.Now().Sub(time.UnixMilli(at))
 	return age >= 0 && age < span
 }
 
-// isRecipient reports whether somebody was a member when a live location began, and has been since. The sender has not
-// chosen to show it to whoever comes later, also if these may read the message.
+// isRecipient reports whether m has been a member since before sharing started. Later members may be able
+// to read the message, but the sender did not choose to share with them.
 func (s share) isRecipient(m *pb.Member) bool { return m.GetSince() < s.Seq }
 
 func recipients(v entity.Viewer, s share) (users []string) {
@@ -117,7 +121,7 @@ func recipients(v entity.Viewer, s share) (users []string) {
 	return users
 }
 
-// proximityCandidates returns the live locations that may cause an alert with the caller's.
+// proximityCandidates returns the other live locations that could trigger a proximity alert with mine.
 func proximityCandidates(tx *entity.Tx, mine share) []share {
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	return slices.DeleteFunc(all(tx), func(s share) bool {
@@ -125,7 +129,7 @@ func proximityCandidates(tx *entity.Tx, mine share) []share {
 	})
 }
 
-// viewersRequest returns what the sender's entity is asked about some people.
+// viewersRequest builds the query that asks the sender's entity which of the given users may see s.
 func (s share) viewersRequest(v entity.Viewer, among ...string) *pb.LiveViewersRequest {
 	return &pb.LiveViewersRequest{UserId: conversation.Name(v, s.Member), Source: s.row.Source, Among: among}
 }
@@ -134,7 +138,8 @@ func (s share) sender(v entity.Viewer) uint64 {
 	return entity.UserNumber(v.Self().Tenant, conversation.Name(v, s.Member))
 }
 
-// checkProximity tells both if an approach begins for either of them. The caller stores mine.
+// checkProximity sends CameNear to both users if either user's alert triggers. It modifies mine.row, which
+// the caller must store.
 func checkProximity(tx *entity.Tx, mine, other share, both []uint64) {
 	metres := geo.DistanceMetres(toPoint(mine.row.Point), toPoint(other.row.Point))
 	begins := updateProximity(tx, mine.row, other.Seq, metres)
@@ -148,8 +153,9 @@ func checkProximity(tx *entity.Tx, mine, other share, both []uint64) {
 	}
 }
 
-// updateProximity notes in a row how far another live location is away, and reports whether an approach begins.
-// An approach outlives a change of near_m, with which one of the two could otherwise alert the other at each Move.
+// updateProximity updates row with the distance to another live location, and reports whether to send an
+// alert. The state survives changes to near_m, so that a user cannot trigger an alert on every Move by
+// changing the radius.
 func updateProximity(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (begins bool) {
 	near := float64(row.NearM)
 	i := slices.IndexFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other })
@@ -173,8 +179,8 @@ func isActive(v entity.Viewer, seq uint64) bool {
 	return shares.Any(v, pb.LiveShareBySeq(seq))
 }
 
-// list asks each sender, so that a withdrawn consent, a block and a rule count from their replies on. Whoever is left
-// out gets what everybody gets before the first point.
+// list queries each sender, so that consent withdrawals, blocks and privacy rules take effect immediately.
+// To an excluded caller, the share looks as if it had no position yet.
 func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
@@ -182,11 +188,11 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	}
 	resp, scope := &pb.ListLiveResponse{}, v.ReadScope(v.Caller())
 	for _, s := range all(v) {
-		if s.isExpired(v) || !scope.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
+		if s.isExpired(v) || !scope.Allows(s.Seq) && s.Member != me.Number { // Senders see their share even after deleting the message for themselves.
 			continue
 		}
 		question := s.viewersRequest(v, me.UserId)
-		said, _ := entity.Ask[*pb.LiveViewersResponse](v, question) // Without an answer nothing is shown.
+		said, _ := entity.Ask[*pb.LiveViewersResponse](v, question) // On error, the share is hidden.
 		if !said.GetLasts() {
 			continue
 		}
@@ -202,8 +208,8 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	return resp, nil
 }
 
-// hiddenFromAll reports whether the sender's own rules leave out all the others. The other person of a direct conversation
-// counts also if they are not present: that would show that they have blocked the sender.
+// hiddenFromAll reports whether the sender's own rules exclude every recipient. In a direct conversation,
+// it checks the peer even if the peer is not a current member; skipping the peer would reveal a block.
 func (s share) hiddenFromAll(v *entity.View, sender *pb.Member) bool {
 	others := slices.DeleteFunc(recipients(v, s), func(id string) bool { return id == sender.UserId })
 	if peer := conversation.Peer(v, sender); peer != nil {

@@ -13,12 +13,11 @@ import (
 )
 
 var maxFound = policy.NewInt("nearby_people", 200, policy.Setting[int]{Unit: "people", Min: 1, Max: 500,
-	About: "bounds the list of people nearby. 200: nobody reads more."})
+	About: "limits the number of users in the list of people nearby."})
 
 const (
-	// pageSize is the number of people in a page.
 	pageSize = 50
-	// maxScanned bounds the people whose rows one request asks, whether the caller may see them or not.
+	// maxScanned limits the users that one request checks, including users hidden from the caller.
 	maxScanned = 1000
 )
 
@@ -33,8 +32,8 @@ func updateDistrict(tx *entity.Tx, req *pb.UpdateDistrictRequest) (*pb.UpdateDis
 	return &pb.UpdateDistrictResponse{}, nil
 }
 
-// around goes through the areas in their order. In each it begins at the caller's number, so that a stadium does not
-// show the same hundred to everybody. A larger limit only adds people at the end.
+// around lists users area by area. Within an area, it starts at the caller's user number and wraps around,
+// so that callers in a crowd see different users. Raising the limit only appends results.
 func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 	resp, me := &pb.AroundResponse{}, v.Caller().Number
 	full := func() bool { return len(resp.UserIds) >= int(req.Limit) }
@@ -56,7 +55,7 @@ func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 	return resp, nil
 }
 
-// firstArea returns the order of the first area of a span in which somebody stands, or 0.
+// firstArea returns the sort key of the first occupied area in [first, last], or 0.
 func firstArea(v *entity.View, first, last uint64) uint64 {
 	for key := range districtUsers.ScanRange(v, pb.DistrictPersonKey{Area: first}, pb.DistrictPersonKey{Area: last + 1}) {
 		return key.Area
@@ -64,7 +63,8 @@ func firstArea(v *entity.View, first, last uint64) uint64 {
 	return 0
 }
 
-// getArea runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
+// getArea runs on the target user's entity, so hiding takes effect immediately even if the district's
+// index is stale.
 func getArea(v *entity.View, req *pb.GetNearbyAreaRequest) (*pb.GetNearbyAreaResponse, error) {
 	row := currentRow(v)
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {
@@ -77,7 +77,8 @@ func getArea(v *entity.View, req *pb.GetNearbyAreaRequest) (*pb.GetNearbyAreaRes
 	return resp, nil
 }
 
-// find has no place in its request: answers depend on the caller's area and the other person's, on their tags, and on nothing finer.
+// find takes no location in its request. Results depend only on the users' published areas and tags, so
+// they cannot reveal a more precise position.
 func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, error) {
 	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
 		return nil, err
@@ -88,13 +89,13 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 	case err != nil:
 		return nil, err
 	case row == nil:
-		return nil, entity.Errorf(entity.Denied, "show yourself to see who is nearby")
+		return nil, errNearbyVisibilityRequired
 	case skip >= uint64(most):
 		return &pb.FindNearbyResponse{}, nil
 	}
 	end := min(int(skip)+limit, most)
 	s := &search{View: v, from: parseArea(row.Area), tags: matched(v), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
-	if len(s.tags) > 0 { // The best match may be the last of the list, so each page needs all of it.
+	if len(s.tags) > 0 { // Ranking by interests needs the full list for every page.
 		s.want = most
 	}
 	if err := s.run(); err != nil {
@@ -111,7 +112,8 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 	return resp, nil
 }
 
-// order sorts people. Among equals the order is fixed and differs for each caller. It has neither place nor time in it.
+// order sorts users by shared interests, then by distance. Ties use a fixed per-caller order that reveals
+// nothing about location or time.
 func order(v *entity.View, people []*pb.NearbyPerson) {
 	turn := make(map[string]uint64, len(people))
 	for _, p := range people {
@@ -122,8 +124,8 @@ func order(v *entity.View, people []*pb.NearbyPerson) {
 	})
 }
 
-// A search finds people in an order that does not depend on how many it wants, so pages fit together. Those whom the
-// caller may not see take no place in it, or the caller could count them.
+// search collects users in an order that is independent of want, so that pages are consistent. Hidden
+// users take up no slots, so the caller cannot count them.
 type search struct {
 	*entity.View
 	from  geo.Area
@@ -133,7 +135,7 @@ type search struct {
 	found []*pb.NearbyPerson
 }
 
-// run looks in the caller's area, and then in ever wider rings, up to their district and its neighbours.
+// run searches the caller's area and then widening rings, up to the caller's district and its neighbors.
 func (s *search) run() error {
 	if err := s.lookIn(s.from); err != nil {
 		return err
@@ -148,7 +150,8 @@ func (s *search) run() error {
 	return nil
 }
 
-// done leaves half of the queries of a request for the districts.
+// done reports whether the search has enough results or has checked too many users. It reserves half of
+// the query budget for districts.
 func (s *search) done() bool {
 	return len(s.found) >= s.want || len(s.seen) > min(maxScanned, entity.QueryAsks.Of(s)/2)
 }
@@ -171,7 +174,8 @@ func (s *search) lookIn(area geo.Area) error {
 	return nil
 }
 
-// lookAt leaves out somebody whose rows are damaged: an error would say that they are here.
+// lookAt adds a user to the results if the two users may see each other. It ignores query errors, because
+// returning one would reveal that the user is nearby.
 func (s *search) lookAt(id string) {
 	s.seen[id] = true
 	if !user.MayKnowWhere(s.View, s.Person(id)) {

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	// maxTags is the number of interests of a person. With more, everybody would match.
+	// maxTags limits a user's interests. With more, everyone would match everyone.
 	maxTags = 20
-	// maxTagChars is enough for three words. Longer tags would never be the same as somebody else's.
+	// maxTagChars allows about three words. Longer tags are unlikely to match anyone.
 	maxTagChars = 30
-	// maxTagBytes bounds a tag before it is normalised, which can make it 18 times as long.
+	// maxTagBytes limits a tag before normalization, which can make it up to 18 times longer.
 	maxTagBytes = 256
 )
 
 var (
 	maxAdded = policy.NewInt("interests_per_day", 2*maxTags, policy.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
-		About: "bounds the interests that somebody can add in a day, and so how many of those of people nearby one account can guess."})
+		About: "limits the interests that a user can add per day, which limits attempts to guess other users' interests."})
 
 	interestsPurpose = policy.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
 
@@ -41,7 +41,7 @@ func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsR
 		return nil, err
 	}
 	if len(req.Tags) > 0 && !user.Consented(tx, interestsPurpose) {
-		return nil, entity.Errorf(entity.Denied, "agree first that people nearby learn which interests they share with you (Consents.Give)")
+		return nil, errInterestsConsentRequired
 	}
 	tags, err := normalizeTags(req.Tags)
 	if err != nil {
@@ -55,18 +55,19 @@ func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsR
 	return &pb.SetInterestsResponse{}, nil
 }
 
-// normalizeTags returns tags as they are compared. No error repeats one: errors are logged.
+// normalizeTags validates, normalizes and deduplicates tags. Errors never include a tag, because errors
+// are logged.
 func normalizeTags(given []string) (tags []string, err error) {
 	if len(given) > maxTags {
-		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d interests", maxTags)
+		return nil, errTooManyInterests.With(maxTags)
 	}
 	for _, text := range given {
 		tag := normalizeTag(text[:min(len(text), maxTagBytes)])
 		switch {
 		case len(text) > maxTagBytes || utf8.RuneCountInString(tag) > maxTagChars:
-			return nil, entity.Errorf(entity.TooLarge, "an interest has at most %d characters", maxTagChars)
+			return nil, errInterestTooLong.With(maxTagChars)
 		case tag == "" || strings.ContainsFunc(tag, unicode.IsControl):
-			return nil, entity.Errorf(entity.Invalid, "an interest must not be empty or contain control characters")
+			return nil, errInvalidInterest
 		case !slices.Contains(tags, tag):
 			tags = append(tags, tag)
 		}
@@ -74,13 +75,14 @@ func normalizeTags(given []string) (tags []string, err error) {
 	return tags, nil
 }
 
-// normalizeTag does not change its own result, so a client can send back what it has got.
+// normalizeTag is idempotent, so clients can safely send back the tags that they received.
 func normalizeTag(text string) string {
 	lower := norm.NFKC.String(strings.ToLower(norm.NFKC.String(text)))
 	return strings.TrimLeft(strings.Join(strings.Fields(lower), " "), "# ")
 }
 
-// common returns those of some tags that others have too, in the order of the first. The order of the others is not told.
+// common returns the intersection of tags and others, in the order of tags so that the other user's
+// ordering is not revealed.
 func common(tags, others []string) (both []string) {
 	for _, tag := range tags {
 		if slices.Contains(others, tag) {
@@ -94,7 +96,7 @@ func countAdded(tx *entity.Tx, tags int) error {
 	quota, row := user.DailyQuota(maxAdded.Of(tx)), added.Edit(tx)
 	for range tags {
 		if quota.Exhausted(tx.Now(), row.CountsUntil) {
-			return entity.Errorf(entity.TooLarge, "you can add at most %d interests a day", quota)
+			return errInterestsDailyLimit.With(quota)
 		}
 		row.CountsUntil = quota.Use(tx.Now(), row.CountsUntil)
 	}
@@ -132,7 +134,7 @@ func getInterests(v *entity.View, _ *pb.GetInterestsRequest) (*pb.GetInterestsRe
 	return &pb.GetInterestsResponse{Tags: slices.Clone(row.GetInterests()), Paused: row.GetPaused()}, nil
 }
 
-// matched returns the tags by which the user is matched. They must not be changed.
+// matched returns the user's tags, or nil if matching is off. The caller must not modify the slice.
 func matched(v *entity.View) []string {
 	if row, ok := interests.Get(v); ok && !row.Paused && user.Consented(v, interestsPurpose) {
 		return row.Interests

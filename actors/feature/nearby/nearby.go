@@ -9,6 +9,7 @@ package nearby
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"kith/actors/entity"
@@ -19,7 +20,7 @@ import (
 	"kith/geo"
 )
 
-// Feature is people nearby.
+// Feature registers the Nearby and Interests services and the district entities.
 var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Command(show),
 	entity.Command(move),
@@ -50,20 +51,21 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 var (
 	enabled = policy.NewBool("nearby", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
-		About:    "lets adults show themselves to people nearby, who then know in which area they are."})
+		About:    "lets adults opt in to being visible to people nearby, who can then learn their approximate area."})
 	maxDuration = policy.NewDuration("nearby_max_duration", 24*time.Hour, policy.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
-		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
+		About: "limits how long a user stays visible to people nearby before having to opt in again. The limit is short because home and work areas together can identify a user."})
 	maxShows = policy.NewInt("nearby_shows_per_day", 24, policy.Setting[int]{Unit: "times", Min: 1, Max: 1000,
-		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
+		About: "limits how often per day a user can become visible to people nearby, and therefore how many locations one account can search from."})
 
 	purpose = policy.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", enabled)
 )
 
 const (
-	// tickInterval is how often others can see a change between the smallest areas: a walker crosses one in that time. It
-	// doubles with each size. It is no setting, because a tenant must not weaken the promise.
+	// tickInterval is how often moves between the smallest areas are published, about the time needed to
+	// walk across one. It doubles for each coarser resolution. It is not configurable, so that a tenant
+	// cannot weaken the privacy guarantee.
 	tickInterval = 15 * time.Minute
-	// defaultDuration is how long somebody is shown who does not say.
+	// defaultDuration is how long a user stays visible if Show specifies no duration.
 	defaultDuration = 3 * time.Hour
 )
 
@@ -78,7 +80,7 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 	}
 	most := maxDuration.Of(tx)
 	if int64(req.Minutes) > int64(most/time.Minute) {
-		return nil, entity.Errorf(entity.TooLarge, "you can show yourself for at most %d minutes at a time", most/time.Minute)
+		return nil, errNearbyDurationTooLong.With(int(most.Minutes()))
 	}
 	row := currentRow(tx)
 	if row == nil || req.Cell != "" {
@@ -94,34 +96,36 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 	return &pb.ShowNearbyResponse{Area: row.Area, Until: row.Until}, nil
 }
 
-// requireAllowed returns an error if the user cannot be shown.
+// requireAllowed returns an error unless the user is eligible and has consented to being visible.
 func requireAllowed(v entity.Viewer) error {
 	err := requireAdult(v)
 	if err == nil && !user.Consented(v, purpose) {
-		return entity.Errorf(entity.Denied, "agree first that your area is shown to people nearby (Consents.Give)")
+		return errNearbyConsentRequired
 	}
 	return err
 }
 
-// requireAdult returns an error if no consent can let the user take part.
+// requireAdult returns an error unless the feature is enabled and the user is an adult who meets all
+// account requirements.
 func requireAdult(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
 	case !enabled.Of(v):
-		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
+		return errNearbyDisabled
 	case user.IsMinor(v):
-		return entity.Errorf(entity.Denied, "people nearby are only for adults")
+		return errNearbyAdultsOnly
 	case unmet != nil:
 		return unmet
 	}
 	return nil
 }
 
-// areaOf returns the area that others are told for a cell. No error repeats the cell: errors are logged.
+// areaOf returns the public area for a reported cell. Errors never include the cell, because errors are
+// logged.
 func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 	cell, ok := geo.Parse(text)
 	switch own, _ := tx.Policy().Areas.(*geo.Map); {
 	case !ok:
-		return 0, entity.Errorf(entity.Invalid, "cell must be an H3 cell of resolution %d to %d", geo.Coarsest, geo.Finest)
+		return 0, entity.ErrFieldInvalid.With("cell", fmt.Sprintf("must be an H3 cell of resolution %d to %d", geo.Coarsest, geo.Finest))
 	case tx.Mutant(mutant.CellShown):
 		return cell, nil
 	case own != nil:
@@ -133,7 +137,7 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 func countShow(tx *entity.Tx) error {
 	quota, row := user.DailyQuota(maxShows.Of(tx)), shows.Edit(tx)
 	if quota.Exhausted(tx.Now(), row.CountsUntil) {
-		return entity.Errorf(entity.TooLarge, "you can show yourself at most %d times a day", quota)
+		return errNearbyDailyLimit.With(quota)
 	}
 	row.CountsUntil = quota.Use(tx.Now(), row.CountsUntil)
 	shows.Put(tx, row)
@@ -150,9 +154,9 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 	case err != nil:
 		return nil, err
 	case row == nil:
-		return nil, entity.Errorf(entity.NotFound, "you are not shown to people nearby")
+		return nil, errNearbySharingEnded
 	case row.Device != tx.Caller().Device:
-		return nil, entity.Errorf(entity.Denied, "another of your devices says where you are")
+		return nil, user.ErrLocationOnOtherDevice
 	case to.String() == cmp.Or(row.NextArea, row.Area): // Nothing changes, so nothing is written.
 	case to.String() == row.Area:
 		row.NextArea, row.NextAt = "", 0
@@ -164,8 +168,8 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 	return &pb.MoveNearbyResponse{Area: to.String(), From: row.NextAt}, nil
 }
 
-// nextTick depends on the user and on the two areas, and not on when they went from one to the other. Each user
-// has a phase of their own, so that the world does not move at once.
+// nextTick returns when to publish a move. The schedule depends only on the user and the two areas, so it
+// hides the actual time of the move. A per-user phase staggers the updates.
 func nextTick(tx *entity.Tx, from, to geo.Area) time.Time {
 	if tx.Mutant(mutant.MoveShownAtOnce) {
 		return tx.Now()
@@ -183,7 +187,7 @@ func hide(tx *entity.Tx, _ *pb.HideNearbyRequest) (*pb.HideNearbyResponse, error
 	return &pb.HideNearbyResponse{}, nil
 }
 
-// tick may run early.
+// tick applies a pending move or ends visibility. If it fires early, putRow sets the timer again.
 func tick(tx *entity.Tx, _ *pb.TickNearbyRequest) (*pb.TickNearbyResponse, error) {
 	if row := currentRow(tx); row != nil {
 		putRow(tx, row)
@@ -207,8 +211,9 @@ func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, e
 	}, nil
 }
 
-// currentRow returns a copy of the user's row as it is if no timer is late, or nil if they are hidden. A row that would last
-// longer than any may was written by a clock that was ahead, or under another policy.
+// currentRow returns a copy of the user's position with any overdue move applied, or nil if the user is
+// hidden. A row that would exceed the maximum duration counts as hidden: it was written under a wrong
+// clock or an earlier policy.
 func currentRow(v entity.Viewer) *pb.NearbyPosition {
 	row, ok := shown.Get(v)
 	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > maxDuration.Of(v)+tickInterval || !enabled.Of(v) {
@@ -220,7 +225,7 @@ func currentRow(v entity.Viewer) *pb.NearbyPosition {
 	return row.CloneVT()
 }
 
-// putRow stores the user's row, tells the districts if its area is new, and sets the timer.
+// putRow stores the user's position, updates the district indexes if the area changed, and sets the timer.
 func putRow(tx *entity.Tx, row *pb.NearbyPosition) {
 	if old, was := shown.Get(tx); old.GetArea() != row.Area {
 		if was {
@@ -232,7 +237,8 @@ func putRow(tx *entity.Tx, row *pb.NearbyPosition) {
 	tx.TellAt(nil, time.UnixMilli(min(cmp.Or(row.NextAt, row.Until), row.Until)), &pb.TickNearbyRequest{})
 }
 
-// end hides the user. No trace leads to the district, because traces would be a trail: it is told now or never.
+// end hides the user. It must notify the district now: no reference to the district is kept for later
+// cleanup, because such references would form a location history.
 func end(tx *entity.Tx) {
 	if row, ok := shown.Get(tx); ok {
 		tellDistrict(tx, row.Area, "")
@@ -247,7 +253,7 @@ func tellDistrict(tx *entity.Tx, text, userID string) {
 	tx.Tell(entity.Cell(tx.Self().Tenant, area.District()), &pb.UpdateDistrictRequest{Area: uint64(area), User: tx.Self().ID, UserId: userID})
 }
 
-// parseArea returns the area of a row. It is text there, so that people can use the copy of their data.
+// parseArea parses a stored area. Areas are stored as text so that data exports are readable.
 func parseArea(text string) geo.Area {
 	area, _ := geo.Parse(text)
 	return area
@@ -265,7 +271,8 @@ func hideOnConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// onDeviceSignedOut hides a user whose device can no longer say where they are. It may have been a thief's.
+// onDeviceSignedOut hides the user if the reporting device is signed out. That device can no longer send
+// updates and may have been stolen.
 func onDeviceSignedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	if row, ok := shown.Get(tx); ok && (row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId) {
 		end(tx)

@@ -2,6 +2,7 @@ package places
 
 import (
 	"cmp"
+	"fmt"
 	"math/bits"
 	"strings"
 
@@ -10,13 +11,14 @@ import (
 	"kith/geo"
 )
 
-// pageSize is the number of places in a page. Each is a query.
+// pageSize is the number of places per page. Each costs one query.
 const pageSize = 50
 
 var inDistrict = entity.TableBy[pb.DistrictPlaceKey]()
 
-// rankOf orders a district: the rank falls by one each time that the members double. So groups that nobody has joined come
-// last. A district has no limit, because whoever filled it first would keep everybody else out.
+// rankOf returns a sort rank, lowest first, that drops by one each time the member count doubles. Empty
+// groups therefore sort last. Districts rank places instead of capping them, because a spammer could fill
+// a cap and lock everyone else out.
 func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(members)) }
 
 func districtOf(tx *entity.Tx, row *pb.PlaceLocation) entity.Ref {
@@ -43,7 +45,7 @@ func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesRespon
 		return nil, err
 	}
 	if !geo.IsDistrict(req.District) {
-		return nil, entity.Errorf(entity.Invalid, "district must be the low 52 bits of an H3 cell of resolution %d", geo.Coarsest)
+		return nil, entity.ErrFieldInvalid.With("district", fmt.Sprintf("must be the low 52 bits of an H3 cell of resolution %d", geo.Coarsest))
 	}
 	last, limit, err := paging(v, req)
 	if err != nil {
@@ -56,7 +58,7 @@ func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesRespon
 			break
 		}
 		last = key
-		// A damaged conversation is left out, and so is one that has moved to another district.
+		// Skip conversations that are damaged or have moved to another district.
 		said, _ := entity.Ask[*pb.GetPlaceResponse](v, &pb.GetPlaceRequest{ConversationId: key.Conversation})
 		if p := said.GetPlace(); p != nil && geo.At(geo.Point{Lat: p.Latitude, Lng: p.Longitude}, geo.Coarsest).District() == req.District {
 			resp.Places = append(resp.Places, p)
@@ -73,7 +75,7 @@ func requireReader(v *entity.View) error {
 	return err
 }
 
-// paging is entity.ParsePage for a cursor with two numbers.
+// paging is like entity.ParsePage, for a cursor of the form "rank.conversation".
 func paging(v *entity.View, req *pb.AroundPlacesRequest) (last pb.DistrictPlaceKey, limit int, err error) {
 	first, second, _ := strings.Cut(req.Cursor, ".")
 	rank, limit, err := entity.ParsePage(v, first, min(cmp.Or(req.Limit, pageSize), pageSize))

@@ -11,9 +11,9 @@ import (
 )
 
 var maxOwn = policy.NewInt("places_per_person", 5, policy.Setting[int]{Unit: "conversations", Min: 1, Max: 200,
-	About: "bounds the groups and channels that one person has on the map at a time. 5: more are usually advertising."})
+	About: "limits the number of groups and channels that one user can have on the map, to discourage spam."})
 
-// Only tells from the conversations change these rows, so in the end they agree.
+// owned is changed only by tells from conversations, so it is eventually consistent with them.
 var owned = entity.TableBy[pb.OwnPlaceKey]()
 
 func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) {
@@ -23,10 +23,11 @@ func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) 
 	return &pb.OwnPlacesResponse{ConversationIds: ownPlaces(v)}, nil
 }
 
-// requireEligible returns an error if the user cannot use the map. It leads to strangers, and to where they meet.
+// requireEligible returns an error if the user cannot use the map. Minors are excluded because the map
+// shows where to meet strangers.
 func requireEligible(v entity.Viewer) error {
 	if user.IsMinor(v) {
-		return entity.Errorf(entity.Denied, "the map is only for adults")
+		return errPlacesAdultsOnly
 	}
 	return user.RequireMet(v)
 }
@@ -38,14 +39,14 @@ func ownPlaces(v entity.Viewer) (ids []uint64) {
 	return ids
 }
 
-// requireRoom returns an error if the caller cannot have this conversation as a place.
+// requireRoom returns an error if the caller cannot use the map or would exceed places_per_person.
 func requireRoom(tx *entity.Tx) error {
 	has, err := entity.Ask[*pb.OwnPlacesResponse](tx, &pb.OwnPlacesRequest{})
 	if err != nil {
 		return err
 	}
 	if most := maxOwn.Of(tx); len(has.ConversationIds) >= most && !slices.Contains(has.ConversationIds, tx.Self().ID) {
-		return entity.Errorf(entity.TooLarge, "you can have at most %d groups and channels on the map", most)
+		return errTooManyPlaces.With(most)
 	}
 	return nil
 }
@@ -60,7 +61,8 @@ func tellUser(tx *entity.Tx, row *pb.PlaceLocation, gone bool) {
 	}
 }
 
-// count checks again what Put has asked, because calls at the same moment all get the same answer.
+// count updates the user's list of places. It rechecks the limit, because concurrent Put calls can all
+// pass the first check.
 func count(tx *entity.Tx, req *pb.CountPlaceRequest) (*pb.CountPlaceResponse, error) {
 	key := pb.OwnPlaceKey{Conversation: req.ConversationId}
 	switch {

@@ -19,7 +19,7 @@ import (
 	"kith/geo"
 )
 
-// Feature is public places. The feature nearby has the rules of districts.
+// Feature registers the Places service. It uses the district entities that package nearby registers.
 var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.Command(put),
 	entity.Command(remove),
@@ -32,7 +32,7 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.After(reviewLater[*pb.MemberRemoved]),
 	entity.After(reviewLater[*pb.SubscriberLeft]),
 	entity.After(reviewLater[*pb.GroupDissolved]),
-	entity.Before(reviewLater[*pb.InviteRequest]), // In a channel no event says that somebody has come.
+	entity.Before(reviewLater[*pb.InviteRequest]), // Channels emit no event for a join.
 	entity.Before(reviewLater[*pb.InviteAllRequest]),
 	entity.Before(reviewLater[*pb.DecideJoinRequestRequest]),
 	entity.Before(beforeJoin),
@@ -50,12 +50,14 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 
 var enabled = policy.NewBool("places", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
-	About:    "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
+	About:    "lets admins put open groups and channels on a map that all adults can browse. The web client shows the map only if nearby is also enabled."})
 
 const (
-	// maxAhead bounds how far ahead the end of a place can be. A later time is a mistake, such as microseconds.
+	// maxAhead limits how far in the future a place can expire. It catches mistakes such as passing
+	// microseconds.
 	maxAhead = 366 * 24 * time.Hour
-	// perDegree is the number of steps to which a degree is rounded. More decimals would only tell which device has made them.
+	// perDegree rounds coordinates to 5 decimal places. Further digits would only help to fingerprint the
+	// device.
 	perDegree = 1e5
 )
 
@@ -68,18 +70,18 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	info := conversation.Of(tx)
 	row := &pb.PlaceLocation{UserId: tx.Caller().User, Latitude: rounded(req.Latitude), Longitude: rounded(req.Longitude), Until: req.Until, Rank: rankOf(info.Members)}
 	switch me, _ := conversation.Member(tx, row.UserId); {
-	case me.Role < pb.Role_ADMIN: // It ends with their rank, of which this feature hears.
-		return nil, entity.Errorf(entity.Denied, "only admins can put a conversation on the map")
+	case me.Role < pb.Role_ADMIN: // A right is not enough: the hooks that remove a place track only rank changes.
+		return nil, errPlaceAdminRequired
 	case info.JoinRule != pb.JoinRule_OPEN:
-		return nil, entity.Errorf(entity.Denied, "only a group or a channel that anybody may join can be on the map")
+		return nil, errPlaceNotOpen
 	case exposesHistory(info):
-		return nil, entity.Errorf(entity.Denied, "a group can be on the map only if its older messages are hidden from new members")
+		return nil, errPlaceHistoryVisible
 	case !pointOf(row).Valid():
-		return nil, entity.Errorf(entity.Invalid, "latitude must be from -90 to 90, and longitude from -180 to 180")
+		return nil, conversation.ErrInvalidCoordinates
 	case pointOf(row) == geo.Point{}:
-		return nil, entity.Errorf(entity.Invalid, "latitude and longitude are missing")
+		return nil, entity.ErrFieldInvalid.With("latitude", "and longitude are required")
 	case req.Until != 0 && (req.Until <= tx.Now().UnixMilli() || req.Until > tx.Now().Add(maxAhead).UnixMilli()):
-		return nil, entity.Errorf(entity.Invalid, "a place must end in the future, and within a year")
+		return nil, errInvalidPlaceExpiry
 	}
 	if err := requireRoom(tx); err != nil {
 		return nil, err
@@ -91,15 +93,15 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 	return &pb.PutPlaceResponse{}, nil
 }
 
-// exposesHistory reports whether a stranger who joins a group could read what its members wrote among themselves. The posts
-// of a channel are written for whoever comes.
+// exposesHistory reports whether a stranger could read a group's earlier messages by joining it. Channels
+// are exempt, because their posts are meant for any subscriber.
 func exposesHistory(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_GROUP && !info.HistoryHidden
 }
 
 func requireOffered(v entity.Viewer) error {
 	if !enabled.Of(v) {
-		return entity.Errorf(entity.Unsupported, "places are not offered here")
+		return errPlacesDisabled
 	}
 	return nil
 }
@@ -110,25 +112,26 @@ func requireAdmin(tx *entity.Tx) error {
 		return err
 	}
 	if conversation.Of(tx).Type == pb.Conversation_TRIBE {
-		return entity.Errorf(entity.Invalid, "a tribe is on the map at its home area, if strangers can see it (Tribes.Change)")
+		return errPlaceIsTribe
 	}
 	if is := conversation.Of(tx).Type; is != pb.Conversation_GROUP && is != pb.Conversation_CHANNEL {
-		return entity.Errorf(entity.Invalid, "this conversation is neither a group nor a channel")
+		return conversation.ErrNotGroupOrChannel
 	}
 	if conversation.Of(tx).ParentId != 0 {
-		return entity.Errorf(entity.Invalid, "a group of a tribe is only for its members, so it cannot be on the map")
+		return errPlaceIsTribeGroup
 	}
 	return conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS)
 }
 
-// rounded never returns -0, which a row has in memory and loses on the disk.
+// rounded rounds a coordinate. Adding 0 turns -0 into 0, because -0 does not survive storage and the
+// cached row would differ from the stored one.
 func rounded(degrees float64) float64 { return math.Round(degrees*perDegree)/perDegree + 0 }
 
 func pointOf(row *pb.PlaceLocation) geo.Point {
 	return geo.Point{Lat: row.Latitude, Lng: row.Longitude}
 }
 
-// remove also works where places are no longer offered.
+// remove works even if the feature has been disabled.
 func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, error) {
 	if err := requireAdmin(tx); err != nil {
 		return nil, err
@@ -140,13 +143,14 @@ func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, e
 	return &pb.RemovePlaceResponse{}, nil
 }
 
-// get does not wait for timers and tells, so a place is in no answer from the commit on that ends it.
+// get revalidates the place, so an invalid place disappears immediately, before any timer or tell removes
+// it.
 func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) {
 	row, ok := placed.Get(v)
 	if !ok || !enabled.Of(v) || !isStillValid(v, row) {
 		return &pb.GetPlaceResponse{}, nil
 	}
-	if _, here := conversation.Member(v, v.Caller().User); !here && requireReader(v) != nil { // As on the map.
+	if _, here := conversation.Member(v, v.Caller().User); !here && requireReader(v) != nil { // Non-members need access to the map.
 		return &pb.GetPlaceResponse{}, nil
 	}
 	info := conversation.Of(v)
@@ -156,14 +160,15 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 	}}, nil
 }
 
-// isStillValid reports whether a place may stay. A dissolved conversation has no admins.
+// isStillValid reports whether a place still meets the conditions of Put. The admin check also covers
+// dissolved conversations, which have no admins.
 func isStillValid(v entity.Viewer, row *pb.PlaceLocation) bool {
 	by, _ := conversation.Member(v, row.UserId)
 	info := conversation.Of(v)
 	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
-// refresh may run early.
+// refresh is safe to run before the place expires.
 func refresh(tx *entity.Tx, req *pb.RefreshPlaceRequest) (*pb.RefreshPlaceResponse, error) {
 	if req.Gone {
 		announce(tx)
@@ -172,7 +177,8 @@ func refresh(tx *entity.Tx, req *pb.RefreshPlaceRequest) (*pb.RefreshPlaceRespon
 	return &pb.RefreshPlaceResponse{}, nil
 }
 
-// review ends a place that cannot stay, or that of an unfit user, and gives any other its rank.
+// review removes the place if it is invalid or was added by the user numbered unfit. Otherwise it updates
+// the rank.
 func review(tx *entity.Tx, unfit uint64) {
 	switch row, ok := placed.Get(tx); {
 	case !ok:
@@ -192,7 +198,8 @@ func announce(tx *entity.Tx) {
 	}
 }
 
-// putRow stores the row, or deletes it for nil. It tells districts and users what is new to them, and sets the timer.
+// putRow stores row, or deletes the place if row is nil. It notifies the affected districts and users, and
+// updates the expiry timer.
 func putRow(tx *entity.Tx, row *pb.PlaceLocation) {
 	old, _ := placed.Get(tx)
 	if old.GetUserId() != row.GetUserId() {
@@ -209,7 +216,7 @@ func putRow(tx *entity.Tx, row *pb.PlaceLocation) {
 		placed.Put(tx, row)
 	}
 	switch {
-	case tx.IsTell() && row.GetUntil() == old.GetUntil(): // A timer names its caller, and that of a tell may have been erased.
+	case tx.IsTell() && row.GetUntil() == old.GetUntil(): // Keep the timer: a new one would store the tell's caller, who may be erased.
 	case row.GetUntil() != 0:
 		tx.TellAt(nil, time.UnixMilli(row.Until), &pb.RefreshPlaceRequest{})
 	case old.GetUntil() != 0:
@@ -217,13 +224,13 @@ func putRow(tx *entity.Tx, row *pb.PlaceLocation) {
 	}
 }
 
-// reviewNow runs after an event that is emitted when the rows have changed.
+// reviewNow revalidates the place immediately. Use it for events that are emitted after the rows change.
 func reviewNow[E entity.Message](tx *entity.Tx, _ E) error {
 	review(tx, 0)
 	return nil
 }
 
-// reviewLater runs before the rows change, so it leaves the work to the next Step.
+// reviewLater revalidates the place in the next Step. Use it for hooks that run before the rows change.
 func reviewLater[M entity.Message](tx *entity.Tx, _ M) error {
 	if placed.Has(tx) {
 		tx.Continue(&pb.RefreshPlaceRequest{})
@@ -238,8 +245,8 @@ func beforeJoin(tx *entity.Tx, _ *pb.JoinRequest) error {
 	return nil
 }
 
-// beforeForgetPerson takes the place of an erased person off the map. They have had their last event, and are a member until
-// this Step ends, so the others learn it in the next.
+// beforeForgetPerson removes a place that an erased user added. PlaceChanged is deferred to the next Step,
+// because the erased user is still a member in this one and must receive no more events.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if row, ok := placed.Get(tx); ok && userOf(tx, row).ID == req.User {
 		tellDistrict(tx, row, true)
@@ -256,15 +263,15 @@ func check(v *entity.View, report func(string)) {
 		return
 	}
 	if conversation.Of(v).GetJoinRule() != pb.JoinRule_OPEN {
-		report("it is on the map, and not open")
+		report("the conversation is on the map, but is not open")
 	}
 	if exposesHistory(conversation.Of(v)) {
-		report("it is on the map, and shows its history to new members")
+		report("the group is on the map, but shows its history to new members")
 	}
 	if by, _ := conversation.Member(v, row.UserId); by == nil {
-		report("it was put on the map by somebody who has never been a member")
+		report("the place was added by a user who was never a member")
 	}
 	if !pointOf(row).Valid() {
-		report("its place is not on the earth")
+		report("the place has invalid coordinates")
 	}
 }

@@ -20,9 +20,9 @@ const (
 )
 
 const (
-	// maxNameChars bounds a name in a notification. With 40, a fully escaped APNs payload fits into 4 KB.
+	// maxNameChars limits a name in a notification, so that a fully escaped APNs payload fits in 4 KB.
 	maxNameChars = 40
-	// collapseKeyBytes makes a key of 16 characters. The Topic of Web Push can have 32.
+	// collapseKeyBytes encodes to 16 characters, within the 32 allowed in Web Push's Topic header.
 	collapseKeyBytes = 12
 )
 
@@ -30,7 +30,7 @@ const (
 // is not a member.
 type conversationViews map[uint64]*pb.PushPeekResponse
 
-// loadViews asks each conversation once for what some notices need.
+// loadViews fetches the state needed for notices, with one Peek query per conversation.
 func loadViews(v entity.Viewer, notices []*pb.PushNotice) conversationViews {
 	var asks []*pb.PushPeekRequest
 	for _, n := range notices {
@@ -61,14 +61,15 @@ func loadViews(v entity.Viewer, notices []*pb.PushNotice) conversationViews {
 	return seen
 }
 
-// A task is what has to be sent for a notice. The zero task is nothing.
+// task is the action to take for a notice. The zero value means that nothing is sent.
 type task struct {
 	show    *pb.PushPeekResponse_Message
 	retract bool
-	phrase  string // for platforms that can only replace what is taken back
+	phrase  string // replacement text for platforms that cannot remove a notification
 }
 
-// decide compares what a device was sent with what the user can read now.
+// decide chooses whether to show or retract a notification, by comparing what the device last received
+// with what the user can read now.
 func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) task {
 	if isInvitation(n) {
 		return decideInvitation(v, d, n)
@@ -87,7 +88,7 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	case isGone(n, seen) || noticeOf(v, n).GetWithdrawn():
 		return task{retract: true, phrase: deletedMessage}
 	case seen != nil && n.Shown != 0 && hasRead(v, n, seen):
-		// Browsers end a subscription whose pushes often show nothing.
+		// Avoid retractions on Web Push: browsers cancel a subscription after too many invisible pushes.
 		return task{retract: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
 	case isOutdated(v, n, seen) || exceedsPreview(n, previewOf(v, seen)):
 		return task{retract: true, phrase: newMessage}
@@ -95,19 +96,20 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	return task{}
 }
 
-// isGone reports whether a device may show a message that was deleted.
+// isGone reports whether the device may be showing a deleted message.
 func isGone(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	return slices.ContainsFunc(mayShow(n), func(seq uint64) bool { return slices.Contains(seen.GetGone(), seq) })
 }
 
-// isOutdated reports whether a device must not go on showing a message that still stands: it was edited, the user has left or
-// hidden its conversation, or they would not hear if it is deleted.
+// isOutdated reports whether a notification must be removed even though its message still exists. That is
+// the case if the message was edited, the user left or hid the conversation, or a later deletion would not
+// reach the user.
 func isOutdated(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: n.ConversationId})
 	return seen == nil || dialog.GetSettings().GetHidden() || wasEdited(n, seen) || n.Post == 0 && slices.Contains(seen.Unheard, n.Shown)
 }
 
-// previewOf returns how much the user allows a notification of a conversation to say.
+// previewOf returns the user's preview level for a conversation.
 func previewOf(v entity.Viewer, seen *pb.PushPeekResponse) pb.PushSettings_Preview {
 	if seen.GetDiscreet() {
 		return pb.PushSettings_NOTHING
@@ -120,7 +122,7 @@ func wasEdited(n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	return n.Post == 0 && slices.ContainsFunc(seen.GetEdited(), func(m *pb.PushPeekResponse_Message) bool { return m.Seq == n.Shown && m.Edited != n.Edited })
 }
 
-// mayShow returns the seqs of the messages that a device may show for a notice.
+// mayShow returns the seqs of the messages that the device may be showing for n.
 func mayShow(n *pb.PushNotice) (seqs []uint64) {
 	if seq := postOf(n); seq != 0 {
 		seqs = append(seqs, seq)
@@ -133,13 +135,13 @@ func mayShow(n *pb.PushNotice) (seqs []uint64) {
 	return seqs
 }
 
-// choose returns the latest message of a notice of which the user wants to be notified now, or nil.
+// choose returns the newest message in n's range that the user's settings allow to be pushed now, or nil.
 func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.PushPeekResponse_Message {
 	row := noticeOf(v, n)
 	if seen == nil && !survivesDeletion(row) || n.After >= n.Through || len(user.Requirements(v)) > 0 {
 		return nil
 	}
-	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
+	if n.Reminder { // Reminders ignore mutes, because the user set them.
 		if !isDue(v, n) || isGone(n, seen) || silenced(v, cmp.Or(seen.GetParentId(), n.ConversationId)) {
 			return nil
 		}
@@ -161,7 +163,8 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 	return nil
 }
 
-// hasRead reports whether the user has read a notice's message, has looked at its post, or has ended its reminder.
+// hasRead reports whether the user has read the message, seen the activity notice or dismissed the
+// reminder that n refers to.
 func hasRead(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) bool {
 	if n.Reminder {
 		return !isDue(v, n)
@@ -195,7 +198,7 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		return resp, nil
 	case todo.show != nil:
 		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
-		if n.Alert != 0 {                                                                                    // Its text is never private.
+		if n.Alert != 0 {                                                                                    // Security alerts contain nothing private.
 			n.Preview = pb.PushSettings_PREVIEW_UNSPECIFIED
 		}
 		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
@@ -234,12 +237,13 @@ func tag(n *pb.PushNotice) string {
 	return fmt.Sprintf("c:%d", n.ConversationId)
 }
 
-// notificationText says as much of a message as the user allows. The phrase ends the body.
+// notificationText returns the text for m at the given preview level. The caller translates phrase and
+// appends it to body.
 func notificationText(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
 	if preview == pb.PushSettings_NOTHING {
 		return "", "", newMessage
 	}
-	if seen == nil { // The tribe has ended, or the notice is about the account.
+	if seen == nil { // The tribe was dissolved, or this is an account notice.
 		return "", "", m.Phrase
 	}
 	body, phrase = m.Text, m.Phrase
@@ -256,7 +260,7 @@ func notificationText(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *p
 	return oneLine(seen.Name, maxNameChars), body, phrase
 }
 
-// nameOf returns the name that the user has given somebody, or else their own.
+// nameOf returns a user's display name, preferring the name saved in the recipient's contacts.
 func nameOf(v *entity.View, person string, via uint64) string {
 	if person == "" {
 		return ""

@@ -15,24 +15,27 @@ import (
 var recalled = entity.OneRow[pb.PushRetracted]()
 
 const (
-	// receiversPage is the number of members that one query asks for a token. With maxMentioned it is the least query_asks.
+	// receiversPage is the number of members checked for a token per page. Together with maxMentioned, it
+	// must fit in the minimum query_asks.
 	receiversPage = 100
-	// maxMentioned bounds the members of a large conversation who are notified of mentions in one round of the
-	// gateway, which covers some seconds, and those from whom mentions are taken back.
+	// maxMentioned limits how many mentioned members of a large conversation get a notification or
+	// retraction per batch. A batch covers a few seconds.
 	maxMentioned = 100
-	// maxScanned bounds the latest messages, and the latest with mentions, among which a notification is chosen.
+	// maxScanned limits the recent messages scanned for a notification, and separately the recent
+	// mentions.
 	maxScanned = 500
-	// maxCandidates bounds the messages of different authors that the receiver chooses from. They need more than one only
-	// if they have blocked an author.
+	// maxCandidates limits the messages that Peek returns. A recipient needs more than one only to skip
+	// blocked authors.
 	maxCandidates = 16
-	// maxTextChars bounds the text in a notification: more than a lock screen shows, and with two names
-	// less than the 4 KB that providers accept.
+	// maxTextChars limits the text of a notification. It is more than a lock screen shows, and keeps the
+	// payload under the providers' 4 KB limit.
 	maxTextChars = 200
-	// retractionTTL is how long the gateway has to take back the mentions of a deleted message.
+	// retractionTTL is how long the push service has to retract a deleted message's mention notifications.
 	retractionTTL = time.Hour
 )
 
-// receivers saves those a command who have no token, or have read everything. The others decide for themselves.
+// receivers filters out members who have no token or have read everything, which saves an Enqueue command
+// for each. The remaining checks run on the recipients' entities.
 func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversResponse, error) {
 	users, cursor := recipientPage(v, req)
 	asks := make([]*pb.PushReachableRequest, len(users))
@@ -52,8 +55,8 @@ func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversR
 	return resp, nil
 }
 
-// recipientPage returns a page of user numbers: of all members or, in a large conversation, of those who were mentioned or want
-// everything.
+// recipientPage returns a page of members' user numbers. In a large conversation, it includes only members
+// who were mentioned or turned on SetNotifyAll.
 func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cursor uint64) {
 	add := func(number uint64) (more bool) {
 		if users = append(users, number); len(users) == receiversPage {
@@ -93,14 +96,15 @@ func mentionedUsers(v *entity.View, news *pb.PushLogRange) (users []uint64) {
 	return users
 }
 
-// mentionedIn returns the members of a large conversation whom the messages in a range notify.
+// mentionedIn returns the members to notify of mentions in the range (after, through] of a large
+// conversation.
 func mentionedIn(v entity.Viewer, after, through uint64) (members []uint32) {
 	eachMention(v, after, through, func(_ uint64, notified, _ []uint32) { members = withLatest(notified, members) })
 	return members
 }
 
-// eachMention yields the messages with mentions in a range, the latest first: the first members, who get a notice
-// also in a large conversation, and all.
+// eachMention yields the messages with mentions in (after, through], newest first. all lists every
+// mentioned member, and notified is the prefix that is notified even in a large conversation.
 func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, notified, all []uint32)) {
 	left := maxScanned
 	for key, row := range conversation.Mentions.ScanBefore(v, pb.MentionsKey{Seq: through + 1}) {
@@ -111,14 +115,14 @@ func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, 
 	}
 }
 
-// withLatest joins two lists of members, and keeps the last maxMentioned.
+// withLatest merges two member lists without duplicates, and keeps the last maxMentioned entries.
 func withLatest(earlier, later []uint32) []uint32 {
 	all := slices.DeleteFunc(slices.Clone(earlier), func(m uint32) bool { return slices.Contains(later, m) })
 	all = append(all, later...)
 	return all[max(0, len(all)-maxMentioned):]
 }
 
-// beforeEdit notes whom a message has mentioned, because the edit may take that out.
+// beforeEdit saves a message's mentions for retraction, because the edit may remove them.
 func beforeEdit(tx *entity.Tx, req *pb.EditRequest) error {
 	return recordRetraction(tx, max(1, req.Seq), req.Seq)
 }
@@ -131,7 +135,8 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return recordRetraction(tx, max(1, gone.From), gone.Through)
 }
 
-// recordRetraction notes whom deleted messages of a large conversation have mentioned, before their rows go.
+// recordRetraction saves the members mentioned in [from, through] of a large conversation before the
+// mention rows are deleted, so that their notifications can be retracted.
 func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	if !conversation.Of(tx).GetLarge() {
 		return nil
@@ -143,7 +148,8 @@ func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	return nil
 }
 
-// onBecameLarge has the messages taken back that devices show: from now on, members hear only of deleted mentions.
+// onBecameLarge retracts existing notifications. A large conversation pushes deletions only to mentioned
+// members, so other notifications could outlive their messages.
 func onBecameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
 	if tx.Head().Message != 0 {
 		tx.Continue(&pb.ReviewPushesRequest{})
@@ -175,7 +181,7 @@ func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableRes
 	return &pb.PushReachableResponse{UserId: account.GetUserId()}, nil
 }
 
-// peek reads through the caller's ReadScope, like History.
+// peek reads through the caller's ReadScope, so it applies the same visibility rules as History.
 func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
 	if conversation.IsThread(v) {
 		return peekAtThread(v, req)
@@ -207,7 +213,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	return resp, nil
 }
 
-// peekAtThread is for reminders: nothing else of a thread is pushed.
+// peekAtThread supports reminders, the only notifications that refer to a thread directly.
 func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
@@ -221,7 +227,7 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	return resp, nil
 }
 
-// hearsOf reports whether a member is among those whom the deletion of a message concerns.
+// hearsOf reports whether the member would get a retraction if the message at seq were deleted.
 func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
 	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
 }
@@ -230,7 +236,7 @@ func notifiesAll(v *entity.View) bool {
 	return notifyAll.Has(v, pb.PushNotifyAllKey{User: v.Caller().Number})
 }
 
-// candidates returns the messages in a range of which a member may be notified.
+// candidates returns the messages in (after, through] that could be pushed to a member, newest first.
 func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
 	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
@@ -241,9 +247,9 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited}
 		if who := conversation.Originator(v, e); who != e.By {
 			next.Asker = who
-		} else if who == "" && !sent.System { // Its author cannot be blocked, so it passes no mute, and no block of whoever has put the reader here.
+		} else if who == "" && !sent.System { // No author to block: ignore mentions, and attribute it to the user who added the reader.
 			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !notifiesAll(v) {
-				return // They were erased, and the block with them.
+				return // That user was erased, along with any block on them.
 			}
 		}
 		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
@@ -262,7 +268,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		if !slices.Contains(members, me.Number) {
 			return
 		}
-		if mentioning = append(mentioning, seq); !posts && len(all) < maxCandidates/2 { // For a post they get a PostNotice.
+		if mentioning = append(mentioning, seq); !posts && len(all) < maxCandidates/2 { // Mentions in posts are pushed as activity notices.
 			add(seq, true)
 		}
 	})
@@ -278,10 +284,11 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 	return all
 }
 
-// minTTL is how long the notification of a live location is worth delivering at least.
+// minTTL is the minimum TTL of a live location notification.
 const minTTL = time.Minute
 
-// ttlOf returns the seconds until a live location ends. It is 0 for other messages, and if the notification also stands for earlier ones.
+// ttlOf returns the notification's TTL: the seconds until the live location ends. It returns 0 (no limit)
+// for other messages, or if the notification also covers earlier unread messages.
 func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation) uint32 {
 	alone := live != nil
 	if alone {
@@ -297,7 +304,8 @@ func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation
 	return uint32(max(left, minTTL) / time.Second)
 }
 
-// preview returns the beginning of a message's text or, if it has none that may stay on a screen, what it is.
+// preview returns a message's truncated text. If the message has no text or is view-once, it returns a
+// phrase that names the content type instead.
 func preview(c *pb.Content) (text, phrase string) {
 	if text = oneLine(conversation.PlainText(c), maxTextChars); text != "" && !c.GetImage().GetOnce() {
 		return text, ""
@@ -329,7 +337,8 @@ func preview(c *pb.Content) (text, phrase string) {
 	return "", newMessage
 }
 
-// oneLine shortens a text to a number of characters. Without line breaks it cannot pass for the message of somebody else.
+// oneLine truncates text and replaces line breaks with spaces, so that a sender cannot fake a second
+// message from another user.
 func oneLine(text string, most int) string {
 	var line strings.Builder
 	for _, r := range text {

@@ -13,11 +13,11 @@ import (
 
 var foreground = entity.OneRow[pb.PushForeground]()
 
-// foregroundTTL is how long a device counts as being in the foreground after it has said so. It is also the
-// longest delay of a push if the device then loses its network unnoticed.
+// foregroundTTL is how long a SetForeground(true) call remains in effect. It is also the longest that a
+// push is held if the device silently loses its connection.
 const foregroundTTL = time.Minute
 
-// setForeground writes nothing for a user without tokens.
+// setForeground stores nothing for a user without push tokens.
 func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegroundResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	case old != nil && old.Device == me:
 		foreground.Delete(tx)
 	default:
-		return &pb.SetForegroundResponse{}, nil // Nobody was looking at this device.
+		return &pb.SetForegroundResponse{}, nil // This device was not in the foreground.
 	}
 	seen := loadViews(tx, recentlyShown(all))
 	change(tx, all, func(d device) bool {
@@ -46,7 +46,7 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	return &pb.SetForegroundResponse{}, nil
 }
 
-// recentlyShown returns the latest notices that devices show, without the messages that they are owed.
+// recentlyShown returns copies of the most recently displayed notices, without their pending ranges.
 func recentlyShown(all []device) (notices []*pb.PushNotice) {
 	for _, d := range all {
 		for _, n := range d.Notices {
@@ -58,7 +58,8 @@ func recentlyShown(all []device) (notices []*pb.PushNotice) {
 	return notices[max(0, len(notices)-2*maxNotices):]
 }
 
-// catchUp drops a notification that was held while the person was there, and takes back one that they have read.
+// catchUp discards a notification that was held while the user was active, or retracts one that the user
+// has read.
 func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews) {
 	if n.Held {
 		d.finish(tx, n)
@@ -74,10 +75,11 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews)
 	}
 }
 
-// inForeground reports whether the person seems to be looking at the app.
+// inForeground reports whether the app is in the foreground on any of the user's devices.
 func inForeground(v entity.Viewer) bool { return foregroundUntil(v).After(v.Now()) }
 
-// foregroundUntil does not believe a time that a clock which was ahead has set.
+// foregroundUntil returns when the foreground state expires, or now if it has. It ignores a time more than
+// foregroundTTL ahead, which indicates a wrong clock.
 func foregroundUntil(v entity.Viewer) time.Time {
 	row, _ := foreground.Get(v)
 	if until := time.UnixMilli(row.GetUntil()); until.After(v.Now()) && until.Sub(v.Now()) <= foregroundTTL {
@@ -86,7 +88,8 @@ func foregroundUntil(v entity.Viewer) time.Time {
 	return v.Now()
 }
 
-// beforePresenceChanged sends what was held when the user's last connection has ended without a word.
+// beforePresenceChanged releases held notifications when the user goes offline without calling
+// SetForeground.
 func beforePresenceChanged(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
 	if req.Online || !foreground.Has(tx) {
 		return nil
@@ -101,7 +104,7 @@ func beforePresenceChanged(tx *entity.Tx, req *pb.PresenceChangedRequest) error 
 	return nil
 }
 
-// beforeConnectDevice notes that a device is alive.
+// beforeConnectDevice stops throttling a device when it connects.
 func beforeConnectDevice(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 	if row, _ := queues.Get(tx, pb.PushQueueKey{Device: tx.Caller().Device}); row.GetUnanswered() == 0 {
 		return nil
@@ -115,7 +118,7 @@ func beforeConnectDevice(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 	return nil
 }
 
-// resetUnanswered ends the count of pushes that a device has not answered.
+// resetUnanswered resets the count of pushes since the device last connected, and lifts per-notice delays.
 func (d device) resetUnanswered() {
 	d.Unanswered = 0
 	for _, n := range d.Notices {

@@ -10,9 +10,11 @@ import (
 	"kith/actors/user"
 )
 
-// Any stranger can invite somebody. So all invitations have one notification, which has none of their words and alerts once an hour at most.
+// Any stranger can send an invitation. To limit spam, all invitations share one notification, which
+// contains no text from the inviter and alerts at most once an hour.
 
-// accountPost is the Post of invitations and security alerts, which have no conversation and no seq.
+// accountPost is the PushNotice.Post value for invitations and security alerts, which have no conversation
+// or seq.
 const accountPost = 1 << entity.NumberBits
 
 // invitation is translated in internal/legal/words.
@@ -22,10 +24,13 @@ func isAccountNotice(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.
 
 func isInvitation(n *pb.PushNotice) bool { return isAccountNotice(n) && n.Alert == 0 }
 
-// An invitation that was withdrawn does not say whom to block. So each counts for withdrawnDays, and nobody alerts who has two that count.
+// withdrawnDays is how long a withdrawn invitation counts against its sender. A sender with two such
+// invitations no longer triggers notifications. This is needed because a withdrawn invitation leaves the
+// recipient no one to block.
 const withdrawnDays = 15
 
-// withdrawnBy returns the name of that count. Its 16 bits lead to nobody.
+// withdrawnBy returns the name of the quota that counts inviter's withdrawn invitations. Its 16-bit hash
+// is too short to identify the inviter.
 func withdrawnBy(v entity.Viewer, inviter string) string {
 	return "withdrawn " + hex.EncodeToString(v.KeyedHash("withdrawn", strconv.FormatUint(v.Self().ID, 10), inviter)[:2])
 }
@@ -41,15 +46,17 @@ func beforeUninvited(tx *entity.Tx, req *pb.UninvitedRequest) error {
 	return nil
 }
 
-// beforeInvited keeps an account that alerts no more from putting its name on the invitation of another, to take the count upon itself.
+// beforeInvited stops a silenced inviter from taking over a recent invitation. Otherwise one account could
+// trigger the notification while the silenced account absorbed the penalty for withdrawing it.
 func beforeInvited(tx *entity.Tx, req *pb.InvitedRequest) error {
 	if recentInvitation(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
-		return entity.Errorf(entity.Conflict, "they have this invitation already")
+		return errInvitationAlreadyPending
 	}
 	return nil
 }
 
-// recentInvitation returns an invitation on its first day, or nil. An older one could be seen, and may just have expired.
+// recentInvitation returns the invitation to a conversation if it is less than a day old, or nil. Older
+// invitations are exempt: the user had time to see them, and they may simply be expiring.
 func recentInvitation(v entity.Viewer, conversation uint64) *pb.Invitation {
 	if row, ok := user.Invitations.Get(v, pb.InvitationKey{Conversation: conversation}); ok && v.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour {
 		return row
@@ -77,7 +84,8 @@ func onInvitationEnded(tx *entity.Tx, _ *pb.InvitationEnded) error {
 	return nil
 }
 
-// invitedSince reports whether an invitation is open that has come since a time. One that has ended while it waited does not alert.
+// invitedSince reports whether any open invitation arrived at or after since. An invitation that ended
+// before delivery triggers no notification.
 func invitedSince(v entity.Viewer, since int64) bool {
 	for _, row := range user.Invitations.Scan(v, nil) {
 		if row.At >= since {
@@ -87,7 +95,8 @@ func invitedSince(v entity.Viewer, since int64) bool {
 	return false
 }
 
-// decideInvitation is decide for that notice. In a browser it stays, as one that was read does.
+// decideInvitation implements decide for the invitation notice. As with read messages, it sends no
+// retraction over Web Push.
 func decideInvitation(v entity.Viewer, d device, n *pb.PushNotice) task {
 	switch {
 	case !user.Invitations.Any(v, nil):

@@ -6,9 +6,9 @@ import (
 	"kith/actors/user"
 )
 
-// Each notice of somebody's activity has a tag of its own. The feature notices decides when it alerts.
+// Each activity notice has its own notification tag. Package notices decides when it alerts.
 
-// onActivityChanged owes a notification for a notice that is to alert, and takes back one that is withdrawn.
+// onActivityChanged queues a notification for a new activity notice, or a retraction for a withdrawn one.
 func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	if changed.Notice == nil {
 		return nil
@@ -26,7 +26,7 @@ func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 			n := d.with(tag, turn-1, turn)
 			if row.AlertAt == now {
 				n.NotBefore = 0
-			} else if n.PendingSince == 0 { // What is on its way already is not held back.
+			} else if n.PendingSince == 0 { // Do not delay a notification that is already pending.
 				n.NotBefore = row.AlertAt
 			}
 			d.markPending(tx, n, inForeground(tx))
@@ -38,8 +38,8 @@ func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	return nil
 }
 
-// newsSince returns the weightiest of the causes that a notice has got since a time, and still has. Only these alert: not
-// one that has alerted before, and not one that was withdrawn while it waited.
+// newsSince returns the most important of row's current causes that were added at or after since. Older
+// causes have already been pushed.
 func newsSince(row *pb.PostNotice, since int64) (why pb.PostNotice_Why) {
 	for _, c := range row.GetCauses() {
 		if c.At >= since {
@@ -49,7 +49,7 @@ func newsSince(row *pb.PostNotice, since int64) (why pb.PostNotice_Why) {
 	return why
 }
 
-// noticeOf returns the notice in the user's activity that a tag is for, or nil.
+// noticeOf returns the activity notice that n refers to, or nil.
 func noticeOf(v entity.Viewer, n *pb.PushNotice) *pb.PostNotice {
 	if n.Post == 0 || n.Reminder {
 		return nil
@@ -58,16 +58,17 @@ func noticeOf(v entity.Viewer, n *pb.PushNotice) *pb.PostNotice {
 	return row
 }
 
-// postOf returns the seq of the post or of the message of a reminder that a tag is about, or 0.
+// postOf returns the seq of the post or reminded message that n refers to, or 0.
 func postOf(n *pb.PushNotice) uint64 { return n.Post & (1<<entity.NumberBits - 1) }
 
-// survivesDeletion reports whether a notice is pushed although its post or its tribe is gone, because that is what it says.
+// survivesDeletion reports whether row announces a canceled meetup or a dissolved tribe. Such notices are
+// pushed even though their subject no longer exists.
 func survivesDeletion(row *pb.PostNotice) bool {
 	return row.GetUnread() && (row.Why == pb.PostNotice_CANCELLED || row.Why == pb.PostNotice_DISSOLVED)
 }
 
-// activityPhrase says what has happened since a time, or nothing if the user is not to be notified of it. All but comments and replies pass a mute,
-// like mentions.
+// activityPhrase returns the notification text for activity since the given time, or "" if it should not
+// be pushed. Everything except comments and replies bypasses a mute, as mentions do.
 func activityPhrase(v entity.Viewer, row *pb.PostNotice, since int64) string {
 	why := newsSince(row, since)
 	mentions, others := allows(v, row.GetConversationId(), pb.Conversation_THREAD)

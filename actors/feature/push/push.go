@@ -21,7 +21,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is push notifications.
+// Feature registers the Push service and its hooks.
 var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(setSettings),
@@ -82,6 +82,6 @@ const day = 24 * time.Hour
 
 var purpose = policy.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
 
-// This key is used by the tables of tokens.
+// The retention options of the PushToken and PushHolder tables refer to this key by name.
 var _ = policy.NewDuration("push_token_ttl", 270*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
-	About: "is how long the push token of a device is kept after it was last registered. 270 d, after which FCM ends it, too."})
+	About: "is how long a device's push token is kept after it was last registered. The default matches FCM's token expiry."})

@@ -13,29 +13,32 @@ import (
 var queues = entity.TableBy[pb.PushQueueKey]()
 
 var maxUnanswered = policy.NewInt("max_unanswered_pushes", 1000, policy.Setting[int]{Unit: "pushes", Min: 1, Max: 1_000_000,
-	About: "is the number of pushes after which a device that has not connected gets only one an hour for each conversation. 1,000: a busy week."})
+	About: "is the number of pushes that a device can receive without connecting before it is throttled to one per conversation per hour. The default covers a busy week."})
 
 const (
-	// maxNotices bounds the notifications that are known for one device. The oldest one makes room, and is then
-	// neither sent nor taken back. 50: as many as Android shows of one app.
+	// maxNotices limits the notifications tracked per device, and matches Android's per-app limit. When
+	// the queue is full, the oldest notice is dropped without being sent or retracted.
 	maxNotices = 50
-	// queueTTL is how long a notification can be taken back. Providers keep one for so long.
+	// queueTTL is how long a notification can be retracted. It matches how long providers store
+	// undelivered pushes.
 	queueTTL = 28 * day
-	// giveUpAfter is how long a notification is tried. After a day it is no news.
+	// giveUpAfter is how long delivery is retried before a notification is considered stale.
 	giveUpAfter = day
-	// remindAfter is the time that the gateway has for a notification before it is reminded: its wait for a
-	// connection, an attempt, and some to spare.
+	// remindAfter is how long the push service has to report a result before the notification is retried.
+	// It covers the wait for a connection and one attempt, with some margin.
 	remindAfter = 30 * time.Second
-	// retryAfter is the pause after the first failure. Both double with each reminder, up to maxBackoff.
+	// retryAfter is the delay after the first failure. It and remindAfter double with each retry, up to
+	// maxBackoff.
 	retryAfter = 5 * time.Second
-	// maxBackoff also bounds what a provider can ask for, and is the pause of a device that does not connect, and
-	// between the posts of a tribe.
+	// maxBackoff caps all delays, including a provider's Retry-After. It is also the interval between
+	// notifications for a throttled device, and for a tribe's posts.
 	maxBackoff = time.Hour
-	// maxRefusals is after how many refusals in a row an endpoint of Web Push is given up. Users choose it, so it may be anybody's server.
+	// maxRefusals is the number of consecutive rejections after which a Web Push token is deleted.
+	// Endpoints are user-supplied, so they may point at an unrelated server.
 	maxRefusals = 3
 )
 
-// A device is one that can be notified, with a copy of its queue.
+// device is a device that has a push token, with a mutable copy of its queue.
 type device struct {
 	id    string
 	token *pb.PushToken
@@ -45,7 +48,7 @@ type device struct {
 // devices returns the user's devices that have a token.
 func devices(v entity.Viewer) (all []device) {
 	for key, token := range tokens.Scan(v, nil) {
-		if user.Devices.Has(v, pb.DeviceKey{Device: key.Device}) { // An old one leaves the list without an event.
+		if user.Devices.Has(v, pb.DeviceKey{Device: key.Device}) { // Old devices are evicted without an event, leaving their tokens.
 			all = append(all, device{key.Device, token, queues.Edit(v, pb.PushQueueKey{Device: key.Device})})
 		}
 	}
@@ -57,7 +60,8 @@ func deviceOf(v entity.Viewer, id string) (d device, ok bool) {
 	return device{id, token, queues.Edit(v, pb.PushQueueKey{Device: id})}, token != nil && user.Devices.Has(v, pb.DeviceKey{Device: id})
 }
 
-// enqueue writes nothing if the user is not to be notified, or was already.
+// enqueue queues notifications for a range of messages. It writes nothing if they are suppressed or were
+// already sent.
 func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -73,7 +77,7 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 	}
 	for i, d := range all {
 		n := notices[i]
-		if seen == nil { // It is looked at when it is sent. Until then each round would read ever more messages.
+		if seen == nil { // Deferred notices are evaluated at delivery, to avoid rereading a growing range.
 			d.markPending(tx, n, n.Held)
 		} else if !d.consider(tx, n, seen[req.ConversationId], req.News.GetDeleted()) {
 			continue
@@ -87,14 +91,14 @@ func enqueue(tx *entity.Tx, req *pb.EnqueuePushRequest) (*pb.EnqueuePushResponse
 	return resp, nil
 }
 
-// isDeferred reports whether a notice is owed already, and held back because its device is slowed.
+// isDeferred reports whether n is pending but must wait until its NotBefore time.
 func isDeferred(v entity.Viewer, n *pb.PushNotice) bool {
 	return n.PendingSince != 0 && until(v, n.NotBefore) > 0
 }
 
-// consider marks a notice if something has to be sent for it, and reports whether it has.
+// consider marks n as pending if it needs a push or a retraction, and reports whether it did so.
 func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse, deleted bool) bool {
-	if wasEdited(n, seen) { // Then it is shown again, if the user still wants that.
+	if wasEdited(n, seen) { // Rewind, so that the edited message is pushed again.
 		n.After = min(n.After, n.Shown-1)
 	}
 	stale := n.Shown != 0 && (isGone(n, seen) || isOutdated(tx, n, seen))
@@ -105,7 +109,7 @@ func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespo
 	case todo.show != nil:
 		n.Chosen = todo.show.Seq
 		d.markPending(tx, n, inForeground(tx) && !stale)
-	case todo.retract || n.PendingSince != 0 && deleted: // An attempt may be on its way.
+	case todo.retract || n.PendingSince != 0 && deleted: // A push of the deleted message may be in flight.
 		d.markPending(tx, n, false)
 	default:
 		return false
@@ -113,12 +117,13 @@ func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespo
 	return true
 }
 
-// with returns a copy of the notice for a tag that also covers a range of messages.
+// with returns a copy of the queued notice with n's tag, or n if there is none, extended to cover the seqs
+// (after, through].
 func (d device) with(n *pb.PushNotice, after, through uint64) *pb.PushNotice {
 	if old := d.find(n); old != nil {
 		n = old.CloneVT()
 	}
-	if n.PendingSince == 0 && through != 0 { // What came in between was not to be pushed.
+	if n.PendingSince == 0 && through != 0 { // Skip earlier messages that were not queued.
 		n.After = max(n.After, after)
 	}
 	n.Through = max(n.Through, through)
@@ -135,7 +140,8 @@ func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 	return nil
 }
 
-// markPending says that something has to be sent for a notice. One that is on its way already is not held.
+// markPending queues n for delivery, evicting the oldest notice if the queue is full. hold is ignored if n
+// is already pending and not held.
 func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Turns++
 	n.Turn, n.Held = d.Turns, hold && (n.Held || n.PendingSince == 0)
@@ -149,7 +155,7 @@ func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Notices = append(d.Notices[max(0, len(d.Notices)+1-maxNotices):], n)
 }
 
-// finish says that nothing has to be sent for a notice any more.
+// finish clears n's pending state, and removes n if it no longer needs to be tracked.
 func (d device) finish(v entity.Viewer, n *pb.PushNotice) {
 	n.After, n.PendingSince, n.Held, n.Tried = n.Through, 0, false, false
 	if n.Shown == 0 && until(v, n.SilentUntil) == 0 {
@@ -161,7 +167,7 @@ func (d device) remove(n *pb.PushNotice) {
 	d.Notices = slices.DeleteFunc(d.Notices, func(other *pb.PushNotice) bool { return other == n })
 }
 
-// next returns the notice for which something can be sent now, or nil.
+// next returns the first notice that is ready to send, or nil.
 func (d device) next(v entity.Viewer) *pb.PushNotice {
 	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.PendingSince != 0 && !n.Held && !isDeferred(v, n) })
 	if i < 0 || d.pause(v) > 0 {
@@ -170,10 +176,11 @@ func (d device) next(v entity.Viewer) *pb.PushNotice {
 	return d.Notices[i]
 }
 
-// pause returns how long nothing may be sent.
+// pause returns the device's remaining backoff.
 func (d device) pause(v entity.Viewer) time.Duration { return until(v, d.NotBefore) }
 
-// until returns what is left of a pause. A longer one than can be was set by a clock that was ahead.
+// until returns the time remaining until notBefore. It returns 0 if that exceeds maxBackoff, which
+// indicates a wrong clock.
 func until(v entity.Viewer, notBefore int64) time.Duration {
 	if left := time.UnixMilli(notBefore).Sub(v.Now()); left > 0 && left <= maxBackoff {
 		return left
@@ -201,9 +208,9 @@ func (d device) target() *pb.PushTarget {
 	return &pb.PushTarget{DeviceId: d.id, Provider: d.token.Provider, Service: d.token.Service}
 }
 
-// backoff returns a pause that grows with the reminders that the device has needed.
+// backoff returns first, doubled for each retry so far, up to maxBackoff.
 func (d device) backoff(first time.Duration) time.Duration {
-	const enough = 12 // To reach maxBackoff from a second.
+	const enough = 12 // Doublings needed to get from 1 second to maxBackoff.
 	return min(first<<min(d.Reminders, enough), maxBackoff)
 }
 
@@ -252,7 +259,8 @@ func dropQueue(tx *entity.Tx, id string) {
 	}
 }
 
-// change lets edit change the queues of devices, and wakes the gateway if something can be sent then.
+// change applies edit to each device's queue, stores the changed queues, and wakes the push service if a
+// notification is ready.
 func change(tx *entity.Tx, all []device, edit func(d device) (changed bool)) {
 	wake := false
 	for _, d := range all {
@@ -282,7 +290,7 @@ func recordResult(tx *entity.Tx, req *pb.RecordPushResultRequest) (*pb.RecordPus
 	switch {
 	case !ok || req.Notice == nil:
 		return &pb.RecordPushResultResponse{}, nil
-	case req.TokenTurn != d.token.Turn: // The device has registered again meanwhile, and may have another queue.
+	case req.TokenTurn != d.token.Turn: // The result is for an older registration.
 		return &pb.RecordPushResultResponse{More: d.next(tx) != nil}, nil
 	case req.Outcome == pb.RecordPushResultRequest_DEAD,
 		req.Outcome == pb.RecordPushResultRequest_REFUSED && d.Refusals+1 >= maxRefusals && d.token.Provider == pb.PushAddress_WEB_PUSH:
@@ -305,7 +313,8 @@ func recordResult(tx *entity.Tx, req *pb.RecordPushResultRequest) (*pb.RecordPus
 	return &pb.RecordPushResultResponse{More: d.next(tx) != nil}, nil
 }
 
-// refused gives up a notification. If it was to replace another one, the notice stays owed: that one may have to be taken back.
+// refused drops a notification that the provider rejected. If it was replacing a displayed notification,
+// the notice stays pending, because the old one may need to be retracted.
 func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 	d.Refusals++
 	if n := d.find(was); n != nil {
@@ -315,7 +324,8 @@ func (d device) refused(tx *entity.Tx, was *pb.PushNotice) {
 	}
 }
 
-// sent records an attempt that needs no other. If the notice has changed meanwhile, it stays owed.
+// sent records a successful or unnecessary delivery. The notice stays pending if it changed during the
+// attempt.
 func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	if req.Outcome != pb.RecordPushResultRequest_OUTCOME_UNSPECIFIED {
 		d.Reminders, d.Refusals, d.Unanswered = 0, 0, d.Unanswered+1
@@ -332,12 +342,13 @@ func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	case req.Outcome == pb.RecordPushResultRequest_SHOWN:
 		n.Shown, n.Edited, n.Preview, n.Tried = req.Seq, req.Notice.Edited, req.Notice.Preview, false
 	}
-	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
-	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
+	// Throttle per notice, so that a busy group does not delay other chats. Do not throttle a notice that
+	// changed during the attempt, because the change may be a deletion.
+	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts are not urgent; mentions are pushed separately.
 	if (digest || d.isThrottled(tx) && n.Alert == 0) && n.Shown != 0 && n.Turn == req.Notice.Turn {
 		n.NotBefore = tx.Now().Add(maxBackoff).UnixMilli()
 	}
-	if digest && req.Outcome == pb.RecordPushResultRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // An edit or a deletion ends the wait, but not the silence.
+	if digest && req.Outcome == pb.RecordPushResultRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // Edits and deletions reset NotBefore, but not SilentUntil.
 		n.SilentUntil = tx.Now().Add(maxBackoff).UnixMilli()
 	}
 	if n.Turn == req.Notice.Turn {
@@ -345,8 +356,8 @@ func (d device) sent(tx *entity.Tx, req *pb.RecordPushResultRequest) {
 	}
 }
 
-// remind runs after a pause, after the person has stopped to say that they are there, and if the gateway has not settled
-// a notification, because of a crash or because too many were waiting.
+// remind retries a device's pending notifications. It runs when a backoff or the foreground state expires,
+// or when the push service has not reported a result because of a crash or a backlog.
 func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, error) {
 	d, ok := deviceOf(tx, req.DeviceId)
 	if !ok {
@@ -388,7 +399,8 @@ func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, e
 	return &pb.ReviewPushResponse{}, nil
 }
 
-// onDialogLeft takes back what devices show of a conversation, since the user would not hear if it is revoked.
+// onDialogLeft retracts a conversation's notifications, because a former member is not told when its
+// messages are deleted.
 func onDialogLeft(tx *entity.Tx, gone *pb.DialogLeft) error {
 	recompose(tx, func(n *pb.PushNotice) bool {
 		return n.ConversationId == gone.ConversationId && !survivesDeletion(noticeOf(tx, n))
@@ -417,17 +429,20 @@ func beforeSyncDiscreet(tx *entity.Tx, req *pb.SyncDiscreetRequest) error {
 	return nil
 }
 
-// mayExceedPreview is exceedsPreview, or an attempt may be on its way that was composed before the user allowed less.
+// mayExceedPreview is like exceedsPreview, but is also true if a push composed under the old setting may
+// be in flight.
 func mayExceedPreview(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
 	return exceedsPreview(n, allowed) || n.PendingSince != 0 && !n.Held && !isDeferred(v, n)
 }
 
-// exceedsPreview reports whether a device shows more for a notice than a preview allows, or may do so after a failed attempt.
+// exceedsPreview reports whether a delivered or attempted notification reveals more than the allowed
+// preview level.
 func exceedsPreview(n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
 	return (n.Shown != 0 || n.Tried) && n.Preview < allowed && !isAccountNotice(n)
 }
 
-// recompose has some notifications composed again at once. Those that must not stay are taken back then.
+// recompose queues the matching notices for immediate reevaluation, which retracts any that should no
+// longer be shown.
 func recompose(tx *entity.Tx, which func(*pb.PushNotice) bool) {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {

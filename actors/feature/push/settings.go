@@ -3,6 +3,7 @@ package push
 import (
 	"cmp"
 	"encoding/base64"
+	"fmt"
 	"slices"
 	"time"
 
@@ -59,18 +60,19 @@ func validate(s *pb.PushSettings) error {
 	unknown := func(t pb.Conversation_Type) bool { return pb.Conversation_Type_name[int32(t)] == "" }
 	switch {
 	case slices.ContainsFunc(s.MutedTypes, unknown) || pb.PushSettings_Preview_name[int32(s.Preview)] == "":
-		return entity.Errorf(entity.Invalid, "muted_types or preview has a value that does not exist")
+		return entity.ErrFieldInvalid.With("settings", "has an unknown enum value in muted_types or preview")
 	case max(s.QuietFrom, s.QuietUntil) >= minutesPerDay:
-		return entity.Errorf(entity.Invalid, "quiet hours begin and end at a minute of the day, below %d", minutesPerDay)
+		return entity.ErrFieldInvalid.With("settings.quiet_from", fmt.Sprintf("and settings.quiet_until must be less than %d", minutesPerDay))
 	case entity.Zone(s.TimeZone) == nil:
-		return entity.Errorf(entity.Invalid, "time_zone must be the name of a time zone, such as Europe/Berlin")
+		return entity.ErrFieldInvalid.With("settings.time_zone", "must be an IANA time zone, such as Europe/Berlin")
 	case !slices.Contains([]string{"", "en", "ru", "zh"}, s.Language):
-		return entity.Errorf(entity.Invalid, "notifications are written in en, ru or zh")
+		return entity.ErrFieldInvalid.With("settings.language", "must be en, ru or zh")
 	}
 	return nil
 }
 
-// allows reports whether the user wants to be notified now in a conversation: of mentions, and of other messages.
+// allows reports whether the user's settings currently allow pushes for mentions, and for other messages,
+// in a conversation.
 func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, others bool) {
 	s, _ := settings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
@@ -81,14 +83,14 @@ func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, othe
 	return others || !s.GetMuteMentions(), others
 }
 
-// silenced reports whether nothing at all may be pushed of a conversation now.
+// silenced reports whether all pushes for a conversation are suppressed: notifications are off, quiet
+// hours apply, or the chat is hidden.
 func silenced(v entity.Viewer, id uint64) bool {
 	s, _ := settings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 	return s.GetOff() || inQuietHours(s, v.Now()) || dialog.GetSettings().GetHidden()
 }
 
-// inQuietHours reports whether a time is in the quiet hours.
 func inQuietHours(s *pb.PushSettings, now time.Time) bool {
 	if s.GetQuietFrom() == s.GetQuietUntil() {
 		return false

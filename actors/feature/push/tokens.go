@@ -21,13 +21,13 @@ var (
 )
 
 const (
-	// maxTokenBytes bounds a token. The longest are the endpoints of Windows, with about 600 bytes.
+	// maxTokenBytes limits a token. The longest known tokens are Windows endpoints of about 600 bytes.
 	maxTokenBytes = 2048
-	// maxHostBytes is the longest name that DNS has, and a port.
+	// maxHostBytes is the length of the longest DNS name plus a port.
 	maxHostBytes = 253 + len(":65535")
-	// authBytes is the length of the secret of a subscription (RFC 8291).
+	// authBytes is the length of a subscription's authentication secret (RFC 8291).
 	authBytes = 16
-	// renewInterval is how often the same token is written again. Apps register it at each start.
+	// renewInterval limits how often an unchanged token is rewritten, since apps register on every start.
 	renewInterval = day
 )
 
@@ -38,7 +38,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	device := tx.Caller().Device
 	switch {
 	case !user.Consented(tx, purpose):
-		return nil, entity.Errorf(entity.Denied, "notifications need the consent push (Consents.Give)")
+		return nil, errPushConsentRequired
 	case !user.Devices.Has(tx, pb.DeviceKey{Device: device}):
 		return nil, user.ErrNotSignedIn
 	}
@@ -53,51 +53,53 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	case same && max(row.RegisteredAt-old.RegisteredAt, old.RegisteredAt-row.RegisteredAt) < renewInterval.Milliseconds():
 		return &pb.RegisterPushResponse{}, nil
 	case old != nil && oldKey != key:
-		release(tx, oldKey, old) // The queue stays: the device still shows what it was sent.
+		release(tx, oldKey, old) // Keep the queue: the device still shows its old notifications.
 	}
 	row.Turn = tx.Emit(&pb.PushRegistered{DeviceId: device})
 	tokens.Put(tx, key, row)
-	user.DataLocations.Put(tx, pb.DataLocationKey{Entity: key.Holder}, &pb.DataLocation{}) // The token may expire before the row of its holder does.
+	user.DataLocations.Put(tx, pb.DataLocationKey{Entity: key.Holder}, &pb.DataLocation{}) // Lets erasure find the PushHolder row even after the token expires.
 	tellHolder(tx, key, &pb.ClaimPushTokenRequest{Turn: row.Turn})
 	return &pb.RegisterPushResponse{}, nil
 }
 
-// normalizeAddress returns an address in the one spelling in which it is stored. No error repeats any part of it.
+// normalizeAddress validates a push address and returns its canonical form. Errors never include any part
+// of the address.
 func normalizeAddress(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
 	switch {
 	case !slices.Contains(providers(v), a.GetProvider()):
-		return nil, entity.Errorf(entity.Unsupported, "this server does not send notifications through this provider; Push.Get lists those that it has")
+		return nil, errPushProviderUnsupported
 	case len(a.Token) > maxTokenBytes:
-		return nil, entity.Errorf(entity.TooLarge, "a push token has at most %d bytes", maxTokenBytes)
+		return nil, entity.ErrFieldTooLarge.With("address.token", maxTokenBytes)
 	case a.Token == "" || strings.ContainsFunc(a.Token, func(r rune) bool { return r <= ' ' || r > '~' }):
-		return nil, entity.Errorf(entity.Invalid, "a push token consists of visible ASCII characters")
+		return nil, entity.ErrFieldInvalid.With("address.token", "must be a non-empty string of visible ASCII characters")
 	case a.Provider == pb.PushAddress_WEB_PUSH:
 		return acceptSubscription(v, a)
 	case a.Provider != pb.PushAddress_APNS:
 		return &pb.PushAddress{Provider: a.Provider, Token: a.Token}, nil
 	}
-	if _, err := hex.DecodeString(a.Token); err != nil { // It becomes a part of a URL.
-		return nil, entity.Errorf(entity.Invalid, "a token of APNs consists of hexadecimal digits")
+	if _, err := hex.DecodeString(a.Token); err != nil { // The token is inserted into a URL.
+		return nil, entity.ErrFieldInvalid.With("address.token", "must be hexadecimal for APNs")
 	}
 	return &pb.PushAddress{Provider: a.Provider, Token: strings.ToLower(a.Token)}, nil
 }
 
-// acceptSubscription checks the form of an endpoint. Where it leads is checked when it is dialled.
+// acceptSubscription validates the syntax of a Web Push subscription. The endpoint's IP address is checked
+// later, when it is dialed.
 func acceptSubscription(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
 	scheme := strings.HasPrefix(a.Token, "https://") || v.Policy().Push.PlainHTTP && strings.HasPrefix(a.Token, "http://")
 	if host := service(a); !scheme || host == "" || len(host) > maxHostBytes || strings.ContainsAny(host, `@?%\`) || strings.Contains(a.Token, "#") {
-		return nil, entity.Errorf(entity.Invalid, "the endpoint of a subscription begins with https:// and a host")
+		return nil, entity.ErrFieldInvalid.With("address.token", "must be an https:// URL for Web Push")
 	}
 	point, pointErr := base64.RawURLEncoding.DecodeString(strings.TrimRight(a.P256Dh, "="))
 	auth, authErr := base64.RawURLEncoding.DecodeString(strings.TrimRight(a.Auth, "="))
 	if _, err := ecdh.P256().NewPublicKey(point); err != nil || pointErr != nil || authErr != nil || len(auth) != authBytes {
-		return nil, entity.Errorf(entity.Invalid, "p256dh and auth must be the keys of the subscription, in base64url")
+		return nil, entity.ErrFieldInvalid.With("address.p256dh", "and address.auth must be the subscription's keys, in base64url")
 	}
 	text := base64.RawURLEncoding.EncodeToString
 	return &pb.PushAddress{Provider: a.Provider, Token: a.Token, P256Dh: text(point), Auth: text(auth)}, nil
 }
 
-// providers returns those through which the tenant can send.
+// providers returns the push providers that are available to the tenant.
 func providers(g policy.Provider) []pb.PushAddress_Provider {
 	all, offer := []pb.PushAddress_Provider{pb.PushAddress_WEB_PUSH}, g.Policy().Push
 	if offer.FCM {
@@ -112,7 +114,7 @@ func providers(g policy.Provider) []pb.PushAddress_Provider {
 	return all
 }
 
-// service returns the host of an endpoint of Web Push, and nothing for other providers.
+// service returns the host of a Web Push endpoint, or "" for other providers.
 func service(a *pb.PushAddress) string {
 	if a.Provider != pb.PushAddress_WEB_PUSH {
 		return ""
@@ -122,13 +124,14 @@ func service(a *pb.PushAddress) string {
 	return strings.ToLower(host)
 }
 
-// holderOf returns the entity that knows who has a token. The plus keeps its name apart from all usernames.
+// holderOf returns the entity that tracks a token's owner. The "+" prefix prevents collisions with
+// usernames.
 func holderOf(v entity.Viewer, a *pb.PushAddress) pb.Entity {
 	ref := entity.Name(v.Self().Tenant, "+"+hex.EncodeToString(v.KeyedHash("push holder", a.Provider.String(), a.Token)))
 	return pb.Entity{Tenant: uint32(ref.Tenant), Kind: ref.Kind, Number: ref.ID}
 }
 
-// seal encrypts an address so that it opens only in the row of this user and device. A Step has no random numbers,
+// seal encrypts a push address with a key specific to this user and device. Steps must be deterministic,
 // so the nonce is a keyed hash of the address.
 func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	plain, err := a.MarshalVT()
@@ -140,7 +143,7 @@ func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
 }
 
-// open returns nil if the row is damaged.
+// open decrypts the output of seal. It returns nil if the data is corrupt.
 func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
 	box, address := cipherFor(v, device), &pb.PushAddress{}
 	if len(sealed) < box.NonceSize() {
@@ -180,8 +183,8 @@ func unregister(tx *entity.Tx, _ *pb.UnregisterPushRequest) (*pb.UnregisterPushR
 	return &pb.UnregisterPushResponse{}, endTokenOf(tx, tx.Caller().Device)
 }
 
-// claimToken runs on the entity of a token. A token is one installation of an app, so whoever had it before must not be
-// notified there any more, even if nobody has signed them out.
+// claimToken runs on a token's entity. A token identifies one app installation, so claiming it stops the
+// previous user's notifications there, even if that user never signed out.
 func claimToken(tx *entity.Tx, req *pb.ClaimPushTokenRequest) (*pb.ClaimPushTokenResponse, error) {
 	old, held := holders.Get(tx)
 	switch {
@@ -196,7 +199,7 @@ func claimToken(tx *entity.Tx, req *pb.ClaimPushTokenRequest) (*pb.ClaimPushToke
 	return &pb.ClaimPushTokenResponse{}, nil
 }
 
-// tokenLost ends a token, unless the user has registered it again meanwhile.
+// tokenLost deletes a token, unless the user has since registered it again.
 func tokenLost(tx *entity.Tx, req *pb.PushTokenLostRequest) (*pb.PushTokenLostResponse, error) {
 	endTokens(tx, func(key pb.PushTokenKey, row *pb.PushToken) bool {
 		return key.Holder.Number == req.Holder && row.Turn == req.Turn
@@ -210,7 +213,7 @@ func onSignedIn(tx *entity.Tx, e *pb.SignedIn) error {
 	return endTokenOf(tx, e.DeviceId)
 }
 
-// onDeviceAdded is onSignedIn for apps that issue their own tokens.
+// onDeviceAdded is the equivalent of onSignedIn for apps that issue their own access tokens.
 func onDeviceAdded(tx *entity.Tx, e *pb.DeviceAdded) error {
 	alertOtherDevices(tx, pb.PushNotice_SIGN_IN)
 	return endTokenOf(tx, e.DeviceId)
@@ -249,7 +252,7 @@ func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// endTokens deletes some of the user's tokens.
+// endTokens deletes the tokens for which ends returns true, along with their queues.
 func endTokens(tx *entity.Tx, ends func(pb.PushTokenKey, *pb.PushToken) bool) {
 	any := false
 	for key, row := range tokens.Scan(tx, nil) {

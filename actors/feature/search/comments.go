@@ -11,35 +11,37 @@ import (
 	"kith/actors/user"
 )
 
-// Each thread is a conversation with a log and an index of its own, so a tribe or a page asks its threads one by one. As in a
-// walk, where that ends does not depend on the words of anything that the reader may not see.
+// Each thread is a conversation with its own log and index, so a tribe or page searches its threads one at
+// a time. As in scanner, the stopping point must not depend on the text of hidden messages.
 
 const (
-	// threadComments is as how many comments a thread counts, beside its own: its post is read, and the author of that is asked.
+	// threadComments is the fixed cost of searching a thread, in comments. It covers reading the post and
+	// querying its author.
 	threadComments = 16
-	// latestThreads bounds the threads of one tribe or page in a search of all dialogs. Otherwise an old message of a chat
-	// would be dozens of pages away for everybody in a large tribe.
+	// latestThreads limits the threads per tribe or page in a global search. Without it, members of a
+	// large tribe would need dozens of pages to reach an old chat message.
 	latestThreads = 200
-	// sharedThreads bounds those of all together. No page of such a search ends for comments: each tribe would end it at another
-	// time, and what the others had read beyond that would be read again (302).
+	// sharedThreads limits the total threads in a global search. Excess threads are skipped rather than
+	// paged: each tribe would stop at a different point, and the next page would repeat the other tribes'
+	// work (decision 302).
 	sharedThreads = 600
 )
 
 // threadBudget divides the threads that a search of all dialogs may read among its tribes and
 // pages.
 type threadBudget struct {
-	threads   map[uint64]uint32 // of each, up to latestThreads
-	discussed int               // how many have any
-	share     uint32            // of threads, for each
-	searched  uint32            // threads, in all
+	threads   map[uint64]uint32 // thread count per conversation, capped at latestThreads
+	discussed int               // number of conversations with threads
+	share     uint32            // thread limit per conversation
+	searched  uint32            // total threads to search
 }
 
-// newThreadBudget gives each the same share. What one does not need goes to the others.
+// newThreadBudget divides the threads equally among conversations, and redistributes unused shares.
 func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 	f := threadBudget{threads: map[uint64]uint32{}, share: latestThreads}
 	count := func(id uint64) {
 		if slices.Contains(ids, id) {
-			said, _ := entity.Ask[*pb.SearchThreadsResponse](v, &pb.SearchThreadsRequest{ConversationId: id}) // Its part gets the error, too.
+			said, _ := entity.Ask[*pb.SearchThreadsResponse](v, &pb.SearchThreadsRequest{ConversationId: id}) // The Part query handles any error.
 			f.threads[id] = said.GetThreads()
 		}
 	}
@@ -62,7 +64,7 @@ func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 	return f
 }
 
-// allot says in a request how much of its posts and comments a conversation may read.
+// allot sets the thread, row and comment limits in req.
 func (f threadBudget) allot(req *pb.SearchPartRequest) {
 	req.Threads, req.Max.Comments = f.share, max(minComments, pageComments/uint32(2+2*f.discussed))
 	if n, is := f.threads[req.ConversationId]; is {
@@ -84,7 +86,8 @@ func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsRespo
 	return resp, nil
 }
 
-// addComments adds the comments that can get into the page to a part that has its posts. It may end that part earlier.
+// addComments adds matching comments to resp, which already holds the matching posts. If the budget runs
+// out, it sets resp.Stopped or resp.OlderComments.
 func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartRequest, resp *pb.SearchPartResponse) {
 	if _, member := conversation.Member(v, v.Caller().User); !member {
 		return
@@ -115,7 +118,7 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 			continue
 		}
 		post := v.Event(key.Seq)
-		if post == nil { // It has just expired.
+		if post == nil { // The post has just expired.
 			if spent.Comments++; spent.Comments > pageComments {
 				return
 			}
@@ -143,7 +146,8 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 	}
 }
 
-// inThread returns the part of the thread under a post, with the places that its comments have in the tribe or the page. A damaged one counts as not indexed.
+// inThread searches a post's thread, and rewrites the results' positions relative to the tribe or page. A
+// damaged thread is reported as unindexed.
 func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, limit int, rows uint32) *pb.SearchPartResponse {
 	ask := &pb.SearchPartRequest{
 		ConversationId: v.ThreadNumber(v.Self().ID, post), Filter: req.Filter, Fuzzy: req.Fuzzy, Limit: uint32(limit), FromAbove: true,

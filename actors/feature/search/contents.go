@@ -10,7 +10,7 @@ import (
 	"kith/actors/text"
 )
 
-// textOf returns what can be found of a content.
+// textOf returns the searchable text of c.
 func textOf(c *pb.Content) string {
 	link := c.GetLink()
 	if link == nil {
@@ -27,7 +27,7 @@ func textOf(c *pb.Content) string {
 	return text
 }
 
-// kindsOf returns the kinds of a content, the most telling first.
+// kindsOf returns the search kinds that c matches, with its primary kind first.
 func kindsOf(c *pb.Content) (kinds []pb.SearchFilter_Kind) {
 	if c.GetLocation() != nil || c.GetLive() != nil {
 		return []pb.SearchFilter_Kind{pb.SearchFilter_LOCATION}
@@ -40,7 +40,7 @@ func kindsOf(c *pb.Content) (kinds []pb.SearchFilter_Kind) {
 		pb.SearchFilter_IMAGE: pb.Right_SEND_IMAGES, pb.SearchFilter_VIDEO: pb.Right_SEND_VIDEOS, pb.SearchFilter_VOICE: pb.Right_SEND_VOICE,
 		pb.SearchFilter_FILE: pb.Right_SEND_FILES, pb.SearchFilter_LINK: pb.Right_SEND_LINKS,
 	} {
-		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // The image of a link is none.
+		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // A link preview does not count as an image.
 			kinds = append(kinds, pb.SearchFilter_Kind(kind))
 		}
 	}
@@ -54,13 +54,13 @@ func hasKind(c *pb.Content, kind pb.SearchFilter_Kind) bool {
 const (
 	// maxExcerptChars is the length of an excerpt: three lines on a phone.
 	maxExcerptChars = 160
-	// leadChars is how much of it stands before the first word that was found, so that one line shows that word.
+	// leadChars is the context shown before the first match. It keeps the match on the first line.
 	leadChars = 24
-	// maxMarked bounds the words that are marked in it, so that a page fits into a frame.
+	// maxMarked limits the highlighted ranges per excerpt, so that a page fits in one frame.
 	maxMarked = 16
 )
 
-// excerpt returns the part of a text around the first span, and where the spans are in it.
+// excerpt returns the text around the first match, and the positions of the matches within it.
 func excerpt(text string, found []text.Span) (string, []*pb.FoundWord) {
 	from, before, after := 0, "", ""
 	if len(found) > 0 && utf8.RuneCountInString(text[:found[0].From]) > 2*leadChars {
@@ -69,7 +69,7 @@ func excerpt(text string, found []text.Span) (string, []*pb.FoundWord) {
 			_, size := utf8.DecodeLastRuneInString(text[:from])
 			from -= size
 		}
-		from += strings.IndexByte(text[from:found[0].From], ' ') + 1 // It begins with a whole word, if there is one.
+		from += strings.IndexByte(text[from:found[0].From], ' ') + 1 // Start at a word boundary if possible.
 	}
 	to := from
 	for range maxExcerptChars {

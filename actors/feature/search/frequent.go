@@ -13,17 +13,17 @@ import (
 	"kith/actors/user"
 )
 
-// A rating that is stored would cost each message a tell and a row, and would be a profile of whom somebody is close to. So it is
-// computed from their messages when they ask, and the only rows say which messages do not count.
+// Ratings are computed on demand from the user's messages. Storing them would cost a tell and a write per
+// message, and would build a profile of the user's closest contacts. Only opt-outs are stored.
 
 const (
-	// ratingDecay is the time in which the weight of a message falls to 1/e. 28 d, as in Telegram.
+	// ratingDecay is the time over which a message's weight decays to 1/e. It matches Telegram.
 	ratingDecay = 28 * 24 * time.Hour
-	// ratingHorizon is the age from which messages do not count. They would weigh less than a fiftieth.
+	// ratingHorizon is the age beyond which messages are ignored. Their weight would be under 2%.
 	ratingHorizon = 4 * ratingDecay
-	// ratedBlocks bounds the part of a conversation that is rated: its last 16,000 events.
+	// ratedBlocks limits rating to about the last 16,000 events of a conversation.
 	ratedBlocks = 64
-	// maxFrequent is the length of each list. 30, as in Telegram.
+	// maxFrequent is the maximum length of each list. It matches Telegram.
 	maxFrequent = 30
 )
 
@@ -66,8 +66,8 @@ func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, erro
 	return resp, nil
 }
 
-// rate adds up the weights of the caller's messages. It reads the times of only some: of each at first, and then of ever fewer,
-// which stand for those since the last one.
+// rate sums the decayed weights of the caller's messages. To save reads, it groups older messages into
+// growing batches and samples one timestamp per batch.
 func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil {

@@ -13,15 +13,17 @@ import (
 	"kith/actors/text"
 )
 
-// The index has posting lists for each block of 256 seqs of a conversation. A block has up to 32 rows, one for each bucket,
-// and the first letter of a term says in which bucket it is:
+// The index divides a conversation into blocks of 256 seqs. Each block stores its posting lists in up to
+// 32 rows, called buckets. A term's first letter selects its bucket:
 //
 //	key    bucket(1) block(8)
 //	value  for each term: length(1) term count-1(1) offsets in the block(count)
 //
-// So a word is looked up by reading one bucket from block to block, which is a thirtieth of the index of the reader's own
-// conversations. There is only one way to write: some messages are taken out of every list of their block, and entered as the log has
-// them now. That needs no list of the words that a revoked message had, it reads no other message, and it does no harm to do it twice.
+// A lookup scans one bucket across all blocks, about a thirtieth of the conversation's index.
+//
+// Every update works the same way: it removes the affected messages from all posting lists of their block,
+// then reindexes them from the log. This is idempotent, reads no other messages, and does not need the old
+// text of a revoked message.
 
 const (
 	// rowFormat must be raised when the layout of rows or the meta terms change.
@@ -29,21 +31,23 @@ const (
 
 	blockSeqs = 256
 	buckets   = 32
-	// metaBucket has the terms that are no words, but say who has written a message, of which kind it is, and whether it was edited.
+	// metaBucket holds the synthetic terms for a message's author, kind and edited flag.
 	metaBucket = buckets - 1
 
-	// maxUnindexed is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
-	// are written anew each time. 32 cost a search 30 µs for each conversation.
+	// maxUnindexed is how many events can accumulate before they are indexed. Batching helps because each
+	// update rewrites the last block. Searches read these events from the log, at about 30 µs per
+	// conversation.
 	maxUnindexed = 32
-	// updateBytes is after how many bytes of messages and rows an update ends. 1 MiB: about 30 ms.
+	// updateBytes limits the messages and rows that one update reads, to about 30 ms of work.
 	updateBytes = 1 << 20
-	// readBatch is the number of new events that are read between two looks at updateBytes.
+	// readBatch is the number of new events read between checks of updateBytes.
 	readBatch = 64
-	// shareBytes is how much of a row one message may take, which bounds the cost of an edit. 512: enough for a long article. If it has
-	// more terms it gets anyTerm, which every word of the bucket finds. A bound for the whole row would betray hidden words (300).
+	// shareBytes limits the space that one message takes in a row, and with it the cost of an edit. It is
+	// enough for a long article. A message that exceeds it is listed under anyTerm, which matches every
+	// word in the bucket. A per-row limit would leak information about hidden messages (decision 300).
 	shareBytes = 512
 	anyTerm    = ""
-	// postingBytes is what a term of one message takes besides its letters.
+	// postingBytes is the overhead of a posting, excluding the term itself.
 	postingBytes = 3
 )
 
@@ -51,7 +55,7 @@ const (
 // has another version.
 func indexVersion() uint32 { return crc32.Update(rowFormat, crc32.IEEETable, []byte(text.Fingerprint)) }
 
-// throughKey is the key of the row with the last seq that the index has.
+// throughKey returns the key of the row that stores the last indexed seq.
 func throughKey() []byte { return []byte{buckets} }
 
 func indexedThrough(v *entity.View) uint64 {
@@ -86,11 +90,12 @@ func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, mor
 			break
 		}
 		from, to, known := changedBy(v.Event(seq))
-		if !known { // The index is further behind than the log keeps changes.
+		if !known { // The change is no longer in the log, so rebuild the index.
 			news.Changes = nil
 			return []entity.Write{{Key: []byte{0}, End: []byte{buckets + 1}}}, true
 		}
-		// Their order does not matter. So all changes of a block are made while its rows are at hand, or each would cost all of them.
+		// Changes can be applied in any order. Apply all changes to a loaded block now, even over budget,
+		// to avoid reloading its rows for each one.
 		if atHand := from/blockSeqs == to/blockSeqs && u.blocks[from/blockSeqs] != nil; atHand || u.bytes < updateBytes {
 			u.change(from, min(to, stored))
 		} else {
@@ -113,29 +118,29 @@ func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, mor
 // indexUpdate collects the changes of one index update.
 type indexUpdate struct {
 	v        *entity.View
-	stored   uint64 // the last seq that the stored rows have
+	stored   uint64 // last seq in the stored index
 	blocks   map[uint64]*block
-	bytes    int // that were read
-	rowBytes int // those of them that are rows of the index
+	bytes    int // total bytes read
+	rowBytes int // the part of bytes that came from index rows
 	text     text.Terms
-	dropped  []entity.Write // of whole blocks
+	dropped  []entity.Write // range deletions of whole blocks
 }
 
-// A block has the messages that an update enters into one.
+// block holds an update's pending changes to one index block.
 type block struct {
 	postings
 	entered  offsetSet
-	unlisted [buckets]offsetSet // those with more terms than their share
-	changed  offsetSet          // those that the stored rows may have
-	rows     *[buckets][]byte   // as they are stored; nil: there are no such messages
+	unlisted [buckets]offsetSet // messages that exceed shareBytes
+	changed  offsetSet          // messages to remove from the stored rows
+	rows     *[buckets][]byte   // the stored rows; nil if changed is empty
 }
 
-// change takes in a change of the messages in [from, through]. It reads two blocks at most: a longer range has expired,
-// and the blocks between its ends are deleted unread.
+// change reindexes the messages in [from, through]. It reads at most two blocks: a longer range can only
+// be an expiry, so the blocks in between are deleted without being read.
 func (u *indexUpdate) change(from, through uint64) {
 	if from/blockSeqs+1 < through/blockSeqs {
 		skim(u.v, from, through, func(seq uint64, _ uint32, _ []byte) bool {
-			from = seq + 1 // A closed side keeps the beginning of what was cleared, as it is.
+			from = seq + 1 // Skip messages at the start of the range that a closed side of a direct chat retains.
 			return false
 		})
 	}
@@ -151,7 +156,7 @@ func (u *indexUpdate) change(from, through uint64) {
 	}
 }
 
-// reindex enters the messages in [from, through] as the log has them.
+// reindex indexes the current content of the messages in [from, through].
 func (u *indexUpdate) reindex(from, through uint64) {
 	for from <= through {
 		number := from / blockSeqs
@@ -169,7 +174,7 @@ func (u *indexUpdate) reindex(from, through uint64) {
 	}
 }
 
-// invalidate notes that the stored lists of a block are wrong about the messages in [from, through].
+// invalidate marks the stored postings of the messages in [from, through] as stale.
 func (u *indexUpdate) invalidate(b *block, from, through uint64) {
 	if b.rows == nil {
 		b.rows = new([buckets][]byte)
@@ -185,7 +190,7 @@ func (u *indexUpdate) invalidate(b *block, from, through uint64) {
 
 // read adds the terms of the messages in [from, through] to their block.
 func (u *indexUpdate) read(b *block, from, through uint64) {
-	u.bytes += blockSeqs // Also a look at nothing takes time.
+	u.bytes += blockSeqs // Charge a minimum cost, even for an empty range.
 	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
 		sent := messageIn(body)
 		if u.bytes += len(body); sent.GetContent() == nil || !b.entered.add(byte(seq)) {
@@ -236,10 +241,11 @@ func (u *indexUpdate) writes() (all []entity.Write) {
 			}
 		}
 	}
-	return append(all, u.dropped...) // Last, because another change may have written rows of these blocks.
+	return append(all, u.dropped...) // Deletions go last, to override earlier writes to the same blocks.
 }
 
-// merge returns a stored row without the changed messages, and with the fresh lists of its bucket. It uses those up.
+// merge returns the row old with the changed messages removed and the fresh posting lists added. It
+// modifies the fresh lists.
 func (b *block) merge(old []byte, fresh []*postingList, unlisted offsetSet) (row []byte) {
 	put := func(term []byte, set offsetSet) {
 		if string(term) == anyTerm {
@@ -292,7 +298,7 @@ func skim(v *entity.View, from, through uint64, yield func(seq uint64, author ui
 	v.ScanRawMessages(through+1, func(seq uint64, author uint32, body []byte) bool { return seq >= from && yield(seq, author, body) })
 }
 
-// messageIn decodes a message; nil: it cannot be read.
+// messageIn decodes a message body, or returns nil if it is corrupt.
 func messageIn(body []byte) *pb.MessageSent {
 	var sent pb.MessageSent
 	if sent.UnmarshalVT(body) != nil {
@@ -301,9 +307,9 @@ func messageIn(body []byte) *pb.MessageSent {
 	return &sent
 }
 
-// A postings has the messages of a block for each term.
+// postings maps each term to the messages in a block that contain it.
 type postings struct {
-	places map[string]int // in all
+	places map[string]int // index into all, by term
 	all    []postingList
 }
 
@@ -338,20 +344,21 @@ func (p *postings) byBucket() (lists [buckets][]*postingList) {
 	return lists
 }
 
-// cutPosting returns the first term of a row, the offsets of its messages, and what comes after them.
+// cutPosting splits the first posting off row, and returns its term, its message offsets and the rest of
+// the row.
 func cutPosting(row []byte) (term, messages, rest []byte) {
 	term, rest = row[1:1+row[0]], row[1+row[0]:]
 	count := int(rest[0]) + 1
 	return term, rest[1 : 1+count], rest[1+count:]
 }
 
-// blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
+// blockRows yields the rows of w's bucket for the blocks in [first, end).
 func blockRows(v *entity.View, w *text.Word, first, end uint64, yield func(block uint64, row []byte)) {
 	bucket := bucketOf(w.Term)
 	v.ScanIndex(blockKey(bucket, first), blockKey(bucket, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
 }
 
-// findIn returns the messages that a word finds in a row.
+// findIn returns the messages in row whose terms match w.
 func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsetSet) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)
@@ -365,7 +372,8 @@ func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsetSet) {
 	return set
 }
 
-// authorsIn returns the author of each message of a block, from its row of marks; 0: there is none.
+// authorsIn decodes a block's metaBucket row into each message's author number, or 0 where there is no
+// author.
 func authorsIn(row []byte) (authors [blockSeqs]uint32) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)

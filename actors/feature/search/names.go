@@ -14,28 +14,30 @@ import (
 	"kith/actors/user"
 )
 
-// Names are in no index. Each is read from its owner, so it is never out of date, and nobody is found by a name that they have given up.
+// Names are not indexed. Each is read from its entity at search time, so a user can never be found by a
+// former name.
 
 const (
-	// pageNames is how many names one page reads at most. 1,000: about 20 ms.
+	// pageNames limits the names scanned per page, to about 20 ms of work.
 	pageNames = 1000
-	// rowsOfName is more than the rows of the user's own that one name takes: their dialog, contact, friendship, block and rules.
+	// rowsOfName is an upper bound on the caller's rows read per name: dialog, contact, friendship, block
+	// and privacy rules.
 	rowsOfName = 20
-	// maxNamed is about how many of them it returns.
+	// maxNamed is the approximate number of results per page.
 	maxNamed = 50
 )
 
-// The lists in which names are looked for, one after the other.
+// The lists that Names searches, in order.
 const (
 	amongDialogs = iota
 	amongContacts
 	amongFriends
 )
 
-// nameCandidate is a user or a conversation in one of these lists.
+// nameCandidate is a user or conversation whose name may match the query.
 type nameCandidate struct {
-	list, number uint64 // its place
-	userID       string // empty: it is the conversation with that number
+	list, number uint64 // cursor position
+	userID       string // empty for a conversation, whose ID is number
 
 	person *pb.PersonItem
 	group  *pb.FoundConversation
@@ -53,24 +55,24 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	if req.Cursor == "" {
 		place = []uint64{amongDialogs, 0, 0}
 	} else if !ok {
-		return nil, entity.InvalidCursor()
+		return nil, entity.ErrInvalidCursor
 	}
 	all, next := candidatesAfter(v, place[0], place[1])
 	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(req.Words)), "@")
 	var first []nameCandidate
-	if req.Cursor == "" { // Only then does the call count as a guess.
-		found, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most words are nobody's username.
+	if req.Cursor == "" { // Only first pages count toward the username lookup limit.
+		found, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most queries are not a username, so ignore errors.
 		if id := found.GetUserId(); id != "" {
 			owner, first = v.Person(id).Number, []nameCandidate{{userID: id}}
 		}
 	}
 	all = append(first, slices.DeleteFunc(all, func(k nameCandidate) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
 	if describe(v, all); len(first) > 0 && all[0].person != nil {
-		all[0].person.Username = cmp.Or(all[0].person.Username, username) // Their card may not have it.
+		all[0].person.Username = cmp.Or(all[0].person.Username, username) // The card may omit the username.
 	}
 	resp := named(all, exactly, next, owner)
 	if len(resp.People)+len(resp.Conversations) == 0 && req.Cursor == "" {
-		loosely, _ := parseName(req.Words, true) // It has been checked.
+		loosely, _ := parseName(req.Words, true) // Already validated above.
 		resp = named(all, loosely, next, owner)
 	}
 	return resp, nil
@@ -79,7 +81,7 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 func parseName(typed string, fuzzy bool) (*text.Query, error) {
 	p, err := text.ParseQuery(typed, text.MatchOptions{Prefix: true, Fuzzy: fuzzy})
 	if err == nil && len(p.Words()) == 0 {
-		err = entity.Errorf(entity.Invalid, "search for a name")
+		err = errSearchNameRequired
 	}
 	return p, err
 }
@@ -88,7 +90,8 @@ func namesPerPage(v *entity.View) int {
 	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/rowsOfName)
 }
 
-// candidatesAfter returns the user's people and conversations after a place, each once, and the last one that it has looked at if there may be more.
+// candidatesAfter returns one page of the caller's dialogs, contacts and friends, without duplicates. next
+// is the last entry scanned, or nil at the end.
 func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, next *nameCandidate) {
 	left := namesPerPage(v)
 	take := func(k nameCandidate, wanted bool) bool {
@@ -124,7 +127,7 @@ func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, n
 	return all, next
 }
 
-// isSaved reports whether somebody is among the user's contacts or friends.
+// isSaved reports whether userID is one of the caller's contacts or friends.
 func isSaved(v *entity.View, userID string) bool {
 	if userID == "" {
 		return false
@@ -133,7 +136,7 @@ func isSaved(v *entity.View, userID string) bool {
 	return user.Contacts.Has(v, pb.SavedContactKey{User: other.Number}) || user.IsFriend(v, other)
 }
 
-// describe asks people and conversations for their names.
+// describe loads the card or title of each candidate.
 func describe(v *entity.View, all []nameCandidate) {
 	for i := range all {
 		if k := &all[i]; k.userID != "" {
@@ -144,7 +147,8 @@ func describe(v *entity.View, all []nameCandidate) {
 	}
 }
 
-// named returns the page of those whose names have some words. Its cursor names the owner of the username, who is on the first page.
+// named returns a page of the candidates that match words. The cursor includes owner, the exact username
+// match on the first page, so that later pages do not repeat that user.
 func named(all []nameCandidate, words *text.Query, next *nameCandidate, owner uint64) *pb.SearchNamesResponse {
 	resp := &pb.SearchNamesResponse{}
 	for i, k := range all {
@@ -175,12 +179,12 @@ func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, err
 	}
 	info := conversation.Of(v)
 	if info.Name == "" {
-		return &pb.FoundConversation{}, nil // A page does not say how many follow it.
+		return &pb.FoundConversation{}, nil // Do not reveal a page's follower count.
 	}
 	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members}, nil
 }
 
-// members reads the list that the caller could page through, so the same rules hide subscribers.
+// members filters the result of Groups.Members, so it applies the same visibility rules.
 func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err

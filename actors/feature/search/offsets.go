@@ -19,21 +19,18 @@ func (s *offsetSet) add(offset byte) (isNew bool) {
 	return s[offset/64] != before
 }
 
-// intersect removes the messages that another set lacks.
 func (s *offsetSet) intersect(other offsetSet) {
 	for i := range s {
 		s[i] &= other[i]
 	}
 }
 
-// union adds the messages of another set.
 func (s *offsetSet) union(other offsetSet) {
 	for i := range s {
 		s[i] |= other[i]
 	}
 }
 
-// subtract removes the messages of another set.
 func (s *offsetSet) subtract(other offsetSet) {
 	for i := range s {
 		s[i] &^= other[i]

@@ -10,12 +10,15 @@ import (
 )
 
 const (
-	// maxLookups bounds the words that are looked up in the index. The others are only checked in the messages.
+	// maxLookups limits the query words that are looked up in the index. Additional words are checked only
+	// against candidate messages.
 	maxLookups = 6
-	// A walk first reads so many blocks at once, and then twice as many each time. A frequent word is found in the first ones.
+	// A scan reads firstBlocks blocks, then doubles the batch size up to maxBlocks. Common words fill the
+	// page in the first batch.
 	firstBlocks = 4
 	maxBlocks   = 512
-	// filteredBlockRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
+	// filteredBlockRows is the cost of a block of posts or comments, in rows. Each of its messages may
+	// need a read and a query to its author.
 	filteredBlockRows = blockSeqs
 )
 
@@ -28,22 +31,22 @@ const (
 type scanner struct {
 	v        *entity.View
 	phrases  *text.Query
-	author   uint32 // 0: any
+	author   uint32 // zero matches any author
 	kind     pb.SearchFilter_Kind
 	since    int64 // Unix milliseconds; older messages need not be yielded
-	filtered bool  // other people's messages in the intervals may be hidden
+	filtered bool  // whether messages within the intervals can be hidden individually
 	yield    func(seq uint64) bool
 
 	budget    *pb.SearchCost
 	effort    pb.SearchCost
-	filter    *conversation.PostFilter // nil: it was not needed yet
-	in        *pb.Interval             // where it is
-	stems     text.StemCache           // of the terms in the index
-	unindexed uint64                   // seqs that it has skipped
-	stopped   *entity.Event            // the last message that it has not looked at, if it has given up
+	filter    *conversation.PostFilter // created on first use
+	in        *pb.Interval             // the interval being scanned
+	stems     text.StemCache           // caches the stems of index terms
+	unindexed uint64                   // number of unindexed seqs skipped
+	stopped   *entity.Event            // the newest unscanned message, if the budget ran out
 }
 
-// run walks through the intervals below a seq.
+// run scans the intervals backward, starting below the seq before.
 func (w *scanner) run(intervals []*pb.Interval, before uint64) {
 	through := indexedThrough(w.v)
 	for _, in := range slices.Backward(intervals) {
@@ -58,7 +61,7 @@ func (w *scanner) run(intervals []*pb.Interval, before uint64) {
 	}
 }
 
-// inLog reads the messages in [from, last], which the index does not have, and reports whether the walk goes on.
+// inLog scans the unindexed messages in [from, last], and reports whether to continue.
 func (w *scanner) inLog(from, last uint64) (goOn bool) {
 	if goOn = true; from > last {
 		return true
@@ -79,7 +82,8 @@ func (w *scanner) inLog(from, last uint64) (goOn bool) {
 	return goOn
 }
 
-// hasLeft reports whether the interval has an end. An edit from after it is hidden, so each edited message is yielded, whatever it says.
+// hasLeft reports whether the reader left at the end of the current interval. Later edits are hidden from
+// the reader, so every edited message must be yielded regardless of its text.
 func (w *scanner) hasLeft() bool { return w.in.Through != 0 }
 
 func (w *scanner) hides(seq uint64, author uint32) bool {
@@ -89,7 +93,7 @@ func (w *scanner) hides(seq uint64, author uint32) bool {
 	return w.filtered && w.filter.Hides(seq, author)
 }
 
-// mayHave reports whether a message of the log is worth yielding.
+// mayHave reports whether an unindexed message matches the query's words and kind.
 func (w *scanner) mayHave(c *pb.Content, bytes int) bool {
 	text := textOf(c)
 	if w.read(text, bytes); c == nil || !hasKind(c, w.kind) {
@@ -99,19 +103,19 @@ func (w *scanner) mayHave(c *pb.Content, bytes int) bool {
 	return has
 }
 
-// read counts a message of so many bytes, whose text is compared with the phrases.
+// read charges the budget for reading a message of the given size and matching its text.
 func (w *scanner) read(text string, bytes int) {
 	w.effort.Bytes += uint64(max(0, bytes-len(text))) + w.phrases.Cost(text)
 }
 
-// inIndex looks up the messages in [from, last], and reports whether the walk goes on. Unless it may read nothing at all, it
-// gets past one message at least.
+// inIndex scans the indexed messages in [from, last], and reports whether to continue. Unless the byte
+// budget is zero, it advances by at least one message.
 func (w *scanner) inIndex(from, last uint64) bool {
 	if from <= last && w.budget.GetBytes() == 0 {
 		return w.stop(from, last)
 	}
 	words := w.lookups()
-	rows := uint32(len(words)) // for each block; also if fewer are read, which depends on hidden messages
+	rows := uint32(len(words)) // A fixed cost per block, because the actual reads depend on hidden messages.
 	if w.filtered {
 		if rows = filteredBlockRows; w.since > 0 {
 			from = max(from, w.v.FirstSince(w.since))
@@ -134,20 +138,21 @@ func (w *scanner) inIndex(from, last uint64) bool {
 				if from <= seq && seq <= last && !w.yield(seq) {
 					return false
 				}
-				if w.effort.Bytes > before && w.effort.Bytes >= w.budget.GetBytes() { // Only after a message that the reader sees.
+				if w.effort.Bytes > before && w.effort.Bytes >= w.budget.GetBytes() { // Stop only after a visible message.
 					return w.stop(from, seq-1)
 				}
 			}
 			last = max(base, 1) - 1
 		}
-		if size == 2*firstBlocks && w.since > 0 && !w.filtered && from <= last { // It takes as long as the blocks so far.
+		if size == 2*firstBlocks && w.since > 0 && !w.filtered && from <= last { // Deferred, because FirstSince costs as much as the scan so far.
 			from = max(from, w.v.FirstSince(w.since))
 		}
 	}
 	return true
 }
 
-// lookups returns the words to look up, the longest first: these are the rarest.
+// lookups returns the terms to look up in the index. Longer words come first, because they tend to be
+// rarer.
 func (w *scanner) lookups() []text.Word {
 	words := w.phrases.Words()
 	slices.SortStableFunc(words, func(a, b text.Word) int { return len(b.Term) - len(a.Term) })
@@ -161,7 +166,7 @@ func (w *scanner) lookups() []text.Word {
 	return words
 }
 
-// having returns the messages with all words, for each block in [first, end).
+// having returns, for each block in [first, end), the messages that contain all of words.
 func (w *scanner) having(words []text.Word, first, end uint64) []offsetSet {
 	all, sets := w.unhidden(first, end), make([]offsetSet, end-first)
 	edited := make([]offsetSet, len(all))
@@ -200,14 +205,14 @@ func (w *scanner) unhidden(first, end uint64) []offsetSet {
 	return all
 }
 
-// lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
-// finds all terms with its root.
+// lookUp returns the messages in row that match word. If the block may contain hidden messages, the work
+// cannot be charged to the budget, so lookUp skips stemming and matches every term with the word's root.
 func (w *scanner) lookUp(word *text.Word, block uint64, row []byte) offsetSet {
 	scope, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
 	if w.filtered || w.hasLeft() || !scope.Covers(first) || w.effort.Bytes >= w.budget.GetBytes() {
 		found, covered := findIn(row, word, nil), offsetSet{}
 		for offset := range found.descending() {
-			if scope.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.
+			if scope.Covers(first + uint64(offset)) { // Hidden messages must not affect whether the next word is looked up.
 				covered.add(offset)
 			}
 		}
@@ -219,7 +224,8 @@ func (w *scanner) lookUp(word *text.Word, block uint64, row []byte) offsetSet {
 	return set
 }
 
-// stop gives up, unless there is no message in [from, last] anyway. It reports whether the walk goes on.
+// stop records where the budget ran out and returns false. If [from, last] has no messages, it returns
+// true so that the scan continues.
 func (w *scanner) stop(from, last uint64) bool {
 	w.v.MessagesBefore(last+1, func(e *entity.Event) bool {
 		if e.Seq >= from {

@@ -18,7 +18,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is search.
+// Feature registers the Search service and its index.
 var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{
 		Name:   "search",
@@ -41,28 +41,30 @@ var Feature = entity.Feature{Name: "search", Parts: []entity.Part{
 }, SimHints: entity.SimHints{Values: map[string][]string{"words": {"a", "town", "sqare"}, "from": {""}, "kind": {"KIND_UNSPECIFIED"}}}}
 
 const (
-	// The messages of a page. 50 excerpts fit into a frame, whatever they contain.
+	// Results per page. Even in the worst case, 50 excerpts fit in one frame.
 	defaultFound = 20
 	maxFound     = 50
 
-	// How much one page may read, in all conversations together. Each of the three takes about 30 ms. The rows are enough for
-	// one word in eight million messages.
+	// The read budget for one page, across all conversations. Each limit corresponds to about 30 ms.
+	// pageRows covers a one-word search of 8 million messages.
 	pageRows   = 32 << 10
 	pageMisses = 4000
 	pageFresh  = 8000
-	// pageComments is about 800 usual threads, which take 50 ms.
+	// pageComments covers about 800 typical threads, or 50 ms.
 	pageComments = 16 << 10
-	// pageBytes is for long texts. It takes about 0.3 s.
+	// pageBytes limits the work on long messages to about 0.3 seconds.
 	pageBytes = 32 << 20
-	// maxBytes is when the remaining conversations read nothing, so that the least efforts of a thousand do not add up.
+	// maxBytes is a hard limit after which the remaining conversations read nothing. Without it, the
+	// minimum budgets of 1,000 conversations would add up.
 	maxBytes = 2 * pageBytes
-	// Each conversation may read so much, whatever the others have read.
+	// The minimum budget per conversation, even after the page's budget is spent.
 	minRows     = 16
 	minMisses   = 16
 	minFresh    = 2 * maxUnindexed
 	minBytes    = 128 << 10
 	minComments = 4 * threadComments
-	// maxShares is into how many parts the rest of a budget is divided at most. Most conversations need little of theirs.
+	// maxShares caps the divisor used to split the remaining budget, because most conversations use little
+	// of their share.
 	maxShares = 8
 )
 
@@ -72,14 +74,14 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 	}
 	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (uint64, error) {
 		ids, next := searched(v, p.from.part)
-		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
+		if i := slices.Index(ids, p.from.id); i > 0 { // Search the cursor's conversation first, to guarantee progress.
 			ids[0], ids[i] = ids[i], ids[0]
 		}
 		forums := newThreadBudget(v, ids)
 		for _, id := range ids {
 			ask := p.partIn(id, len(ids))
 			forums.allot(ask)
-			// After a refusal the user is no longer a member. The others can be searched, also after damage.
+			// Skip conversations that the user has left, and report damaged ones as unindexed.
 			if said, err := entity.Ask[*pb.SearchPartResponse](v, ask); err == nil {
 				p.add(said)
 			} else if code := entity.Public(err).Code; code == entity.Damaged || code == entity.Internal {
@@ -90,10 +92,11 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 	})
 }
 
-// searched returns the dialogs after a conversation id. It returns as many as one request may search twice, which is all of them
-// for almost every user. If there are more, next is the id after which they begin.
+// searched returns the IDs of the searchable dialogs after the given ID. It returns as many as one request
+// can search twice (exact, then fuzzy), which is all of them for almost every user. next is the ID to
+// resume after, or 0 at the end.
 func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
-	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // The rest is for reading the hits.
+	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 4 // Reserve half the budget for loading hits.
 	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
 		if left--; left < 0 {
 			return ids, after
@@ -105,12 +108,13 @@ func searched(v *entity.View, after uint64) (ids []uint64, next uint64) {
 	return ids, 0
 }
 
-// isListed reports whether a dialog is in the user's list or in their archive.
+// isListed reports whether d appears in the user's chat list or archive.
 func isListed(d *pb.Dialog) bool {
 	return !d.Left && d.Side != pb.Side_ASKED && !d.GetSettings().GetHidden()
 }
 
-// findPage returns a page of messages. fill adds the parts of conversations, and returns the id after which there are more of them, or 0.
+// findPage builds a page of results, and retries with fuzzy matching if nothing matches exactly. fill
+// searches a batch of conversations and returns the ID to resume after, or 0 at the end.
 func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
 	loosely, err := parseQuery(sought, true)
 	if err != nil {
@@ -134,21 +138,22 @@ func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*pag
 	}
 }
 
-// A page collects the latest messages of several conversations.
+// page merges the newest results from several conversations.
 type page struct {
 	sought *pb.SearchFilter
 	from   cursor
 	limit  int
 
-	found         []*pb.FoundMessage // in order; one more than the limit, if there are more
-	stopped       *pb.FoundMessage   // the latest place at which a conversation has given up
-	rows, misses  uint32             // that were read
+	found         []*pb.FoundMessage // sorted; holds up to limit+1 results, to detect a next page
+	stopped       *pb.FoundMessage   // the newest position at which a conversation ran out of budget
+	rows, misses  uint32             // budget used so far
 	bytes         uint64
 	unindexed     uint64
 	olderComments bool
 }
 
-// latestFirst is the order of all messages. Comments stand before their post: to order them by their own times, a page would have to ask all threads.
+// latestFirst sorts results newest first. Comments sort directly before their post, because ordering them
+// by their own time would require searching every thread for each page.
 func latestFirst(a, b *pb.FoundMessage) int {
 	if a.ConversationId == b.ConversationId {
 		return cmp.Or(cmp.Compare(b.Seq, a.Seq), cmp.Compare(b.Comment, a.Comment))
@@ -158,11 +163,11 @@ func latestFirst(a, b *pb.FoundMessage) int {
 
 func orderedAt(m *pb.FoundMessage) int64 { return cmp.Or(m.GetPostAt(), m.GetAt()) }
 
-// partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
-// read nothing but their last event.
+// partIn returns the request for one of among conversations. It narrows the time range to results that can
+// still make the page, so most conversations read only their last event.
 func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
 	req := &pb.SearchPartRequest{ConversationId: id, Fuzzy: p.from.stage == stageFuzzy, Limit: uint32(p.limit) + 1}
-	s := p.sought // A clone would copy its unknown fields for each dialog.
+	s := p.sought // Copy field by field; a clone would duplicate unknown fields for every dialog.
 	req.Filter = &pb.SearchFilter{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind, WithoutComments: s.WithoutComments}
 	req.Max = &pb.SearchCost{
 		Rows:     max(minRows, (pageRows-min(p.rows, pageRows))/2),
@@ -200,7 +205,8 @@ func (p *page) add(part *pb.SearchPartResponse) {
 	}
 }
 
-// close ends the page where the first conversation has given up. next is the id after which more conversations begin, or 0.
+// close builds the response, cutting it off at the newest point where a conversation ran out of budget.
+// next is the conversation ID after which the next batch starts, or 0.
 func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 	end := p.stopped
 	if end != nil {
@@ -222,20 +228,20 @@ func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 	return resp
 }
 
-// A cursor is the end of a page. If id is 0, the next page begins at the start of the part.
+// cursor is the position at which a page ended. If id is 0, the next page starts a new batch of dialogs.
 type cursor struct {
 	stage   uint64
-	part    uint64 // the dialogs after this conversation id
+	part    uint64 // the batch holds the dialogs after this conversation ID
 	at      int64
 	id, seq uint64
-	comment uint64 // under the post at seq; 0: that post is done
+	comment uint64 // position in the thread of the post at seq; zero if the post is finished
 }
 
 // The stages of a search.
 const (
 	stageInitial = iota
 	stageExact
-	stageFuzzy // nothing was found, so it has begun again
+	stageFuzzy // restarted with typo tolerance after finding nothing
 )
 
 func parseCursor(s string) (cursor, error) {
@@ -244,7 +250,7 @@ func parseCursor(s string) (cursor, error) {
 	}
 	n, ok := entity.SplitCursor(s, 6)
 	if !ok || n[0] > stageFuzzy || n[2] >= math.MaxInt64 {
-		return cursor{}, entity.InvalidCursor()
+		return cursor{}, entity.ErrInvalidCursor
 	}
 	return cursor{n[0], n[1], int64(n[2]), n[3], n[4], n[5]}, nil
 }

@@ -23,8 +23,8 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 	})
 }
 
-// part finds the latest messages that the caller may read. The index only says where to look: what is returned is read in
-// the log, as History reads it.
+// part returns the newest matching messages in one conversation. The index only supplies candidates; each
+// is loaded from the log with the same access checks as History.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Filter
 	r := &lazyScope{v: v, intervals: entity.FullScope.Intervals}
@@ -48,7 +48,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	}
 	w.yield = func(seq uint64) bool {
 		e, sent, err := conversation.MessageWithin(v, seq, r.scope())
-		if err != nil || sent.Content == nil { // It is deleted, at least for them, or was edited while they were away.
+		if err != nil || sent.Content == nil { // The message is deleted, hidden, or was edited after the caller left.
 			if !w.filtered {
 				w.effort.Misses++
 			}
@@ -83,7 +83,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 // most threads have no match.
 type lazyScope struct {
 	v         *entity.View
-	intervals []*pb.Interval // in which to look
+	intervals []*pb.Interval // the seq ranges to scan
 	known     *entity.ReadScope
 }
 
@@ -94,11 +94,11 @@ func (r *lazyScope) scope() entity.ReadScope {
 	return *r.known
 }
 
-// unknownAuthor is the number of an author who was never a member. They are looked for like a member who has not written,
-// because the reply must not say who the members are.
+// unknownAuthor is the member number used for an author who was never a member. The search then runs as it
+// would for a member without messages, so that it does not reveal who is a member.
 const unknownAuthor = 1<<32 - 1
 
-// endOf returns the seq below which a part begins.
+// endOf returns the exclusive upper bound of the seqs to search.
 func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 	end := v.Head().Seq + 1
 	if req.BeforeSeq != 0 {
@@ -110,7 +110,7 @@ func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
 	return end
 }
 
-// show returns a message as it is found, or nil if it is not wanted.
+// show returns the search result for a message, or nil if it does not match the filter.
 func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, sought *pb.SearchFilter) *pb.FoundMessage {
 	text := textOf(c)
 	spans, has := phrases.Match(text)
@@ -128,18 +128,18 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	return found
 }
 
-// parseQuery checks what somebody looks for, and returns its words.
+// parseQuery validates a filter and parses its words.
 func parseQuery(s *pb.SearchFilter, fuzzy bool) (*text.Query, error) {
 	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: fuzzy})
 	switch {
 	case err != nil:
 		return nil, err
 	case len(p.Words()) == 0 && (s.GetWords() != "" || s.GetFrom() == "" && s.GetKind() == pb.SearchFilter_KIND_UNSPECIFIED):
-		return nil, entity.Errorf(entity.Invalid, "search for a word, an author or a kind of message")
+		return nil, errSearchQueryRequired
 	case s.From != "" && !entity.ValidUserID(s.From):
-		return nil, entity.Errorf(entity.Invalid, "from is not a user id")
+		return nil, entity.ErrInvalidUserID.With("filter.from")
 	case pb.SearchFilter_Kind_name[int32(s.Kind)] == "":
-		return nil, entity.Errorf(entity.Invalid, "there are no messages of the kind %d", s.Kind)
+		return nil, entity.ErrFieldInvalid.With("filter.kind", "must be IMAGE, VIDEO, VOICE, FILE, LINK or LOCATION")
 	}
 	return p, nil
 }

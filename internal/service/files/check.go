@@ -11,41 +11,44 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kith/actors/entity"
 )
 
 const (
-	// orphanGrace is the age below which an object that no row names is not reported: its deletion is
-	// probably on its way. Those from before the start are never young: a restore may have left them.
+	// orphanGrace is how old an unreferenced object must be before it is reported, since a newer one is
+	// probably about to be deleted. Objects that predate the server's start get no grace period, because a
+	// restore may have orphaned them.
 	orphanGrace = time.Hour
-	// maxExamples bounds the names of each kind in a report.
+	// maxExamples limits the object names listed in each Finding.
 	maxExamples = 100
-	// partitions is the number of temporary files among which a check deals the names. One is in memory at a
-	// time: 64, so that is about 2 MB for a million objects.
+	// partitions is the number of temporary files that Check spills to. Only one is loaded at a time,
+	// which takes about 2 MB per million objects.
 	partitions = 64
 )
 
-// ObjectLister calls yield with each object that the rows name at one moment, until that fails. bytes is 0 if it
-// need not exist.
+// ObjectLister calls yield for each object that a snapshot of the database refers to, and stops at the
+// first error. bytes is 0 for an object that may not exist yet.
 type ObjectLister func(yield func(name string, bytes int64) error) error
 
 // CheckResult is the result of comparing the object store with the rows.
 type CheckResult struct {
-	Objects int64 `json:"objects"` // in the store
+	Objects int64 `json:"objects"` // total in the object store
 	Bytes   int64 `json:"bytes"`
 
 	Missing   Finding `json:"missing"`
-	Truncated Finding `json:"truncated"` // or longer than they should be
-	Changed   Finding `json:"changed"`   // only if they were read
-	Unnamed   Finding `json:"unnamed"`   // no row names them
-	Young     int64   `json:"young"`     // unnamed, but too young to say so
-	Deleted   int64   `json:"deleted"`   // of the unnamed ones
+	Truncated Finding `json:"truncated"` // wrong size, whether too short or too long
+	Changed   Finding `json:"changed"`   // wrong hash; set only if the contents were read
+	Unnamed   Finding `json:"unnamed"`   // orphans that no row refers to
+	Young     int64   `json:"young"`     // unreferenced, but still within the grace period
+	Deleted   int64   `json:"deleted"`   // orphans that were deleted
 }
 
 // A Finding counts objects that have the same problem.
 type Finding struct {
 	Objects int64    `json:"objects"`
 	Bytes   int64    `json:"bytes"`
-	Names   []string `json:"names,omitempty"` // the first ones
+	Names   []string `json:"names,omitempty"` // up to maxExamples
 }
 
 func (f *Finding) add(name string, bytes int64) {
@@ -54,7 +57,8 @@ func (f *Finding) add(name string, bytes int64) {
 	}
 }
 
-// A witness says where a check has seen an object. Each is one byte in a partition.
+// Each record in a partition starts with one of these bytes, which identifies the pass that saw the
+// object.
 const (
 	namedBefore = 'b'
 	namedAfter  = 'a'
@@ -64,16 +68,18 @@ const (
 
 // objectState is an object's state according to the rows and the store.
 type objectState struct {
-	before, after int64 // its size by the rows; 0: they do not need it
-	size          int64 // in the store
-	named         bool  // afterwards
+	before, after int64 // expected size before and after the listing; zero if not required
+	size          int64 // actual size in the store
+	named         bool  // whether a row refers to the object after the listing
 	listed, young bool
 }
 
-// Check compares the store with the rows, while both change. It reads the rows before and after it lists the
-// store. An object is named from before its upload until it is discarded, and never again. So one that is
-// needed both times must be in the list, and one in the list that is not named afterwards is never needed again.
-// An object that was put before settled is never young.
+// Check compares the object store with the database while the server is running, and deletes orphans if
+// deleteUnnamed is set. Objects stored before settled get no grace period.
+//
+// It reads the references both before and after listing the store. An object is referenced continuously
+// from before its upload until it is discarded. So an object required in both passes must be in the
+// listing, and a listed object without a reference in the second pass is an orphan.
 func (s *Service) Check(names ObjectLister, deleteUnnamed bool, settled time.Time) (done CheckResult, err error) {
 	var all partitioner
 	defer func() { err = errors.Join(err, all.close()) }()
@@ -126,9 +132,9 @@ func (s *Service) classify(seen map[string]objectState, done *CheckResult, delet
 			done.Missing.add(name, state.after)
 		case needed && state.size != state.after:
 			if done.Truncated.add(name, state.after); s.clustered() {
-				_ = s.recordLoss(name, loss{corrupt: true}) // So it is replaced, also if it is too long.
+				_ = s.recordLoss(name, loss{corrupt: true}) // Triggers a repair from a peer, even if the object is too long.
 			}
-		case state.named || !state.listed || state.before > 0: // The last was discarded during the check.
+		case state.named || !state.listed || state.before > 0: // before > 0 means that it was discarded during the check.
 		case state.young:
 			done.Young++
 		default:
@@ -157,7 +163,7 @@ func (p *partitioner) open(dir string) error {
 			return err
 		}
 		p.files, p.writers = append(p.files, f), append(p.writers, bufio.NewWriter(f))
-		if err := os.Remove(f.Name()); err != nil { // So a crash leaves nothing.
+		if err := os.Remove(f.Name()); err != nil { // Unlink now, so that a crash leaves no files behind.
 			return err
 		}
 	}
@@ -166,13 +172,13 @@ func (p *partitioner) open(dir string) error {
 
 func (p *partitioner) add(ctx context.Context, witness byte, name string, bytes int64) error {
 	if ctx.Err() != nil {
-		return errStopping
+		return entity.ErrServerStopping
 	}
 	_, err := fmt.Fprintf(p.writers[crc32.ChecksumIEEE([]byte(name))%partitions], "%c%d %s\n", witness, bytes, name)
 	return err
 }
 
-// read reads a partition.
+// read loads a partition and merges its records by object name.
 func (p *partitioner) read(partition int) (map[string]objectState, error) {
 	err := p.writers[partition].Flush()
 	if err == nil {

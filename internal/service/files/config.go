@@ -8,32 +8,34 @@ import (
 	"kith/storage/objects"
 )
 
-// A Config says where files are stored.
+// Config configures file storage and transfer limits.
 type Config struct {
-	// Dir is the folder for files, and for unfinished uploads also with S3. Default: files in data_dir.
+	// Dir is the directory for files. With S3, it holds only unfinished uploads. Default: "files" in
+	// data_dir.
 	Dir string `toml:"dir"`
-	// S3 stores files in a bucket instead. Default: none.
+	// S3 stores files in a bucket instead of on disk. Default: none.
 	S3 objects.S3Config `toml:"s3"`
-	// MaxTransfers bounds the uploads and downloads at one time. Default 512: each takes a buffer of 64 KiB
-	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
-	// Visitors of public pages get a quarter of them at most.
+	// MaxTransfers limits concurrent uploads and downloads. Each uses a 64 KiB buffer and one HTTP
+	// connection. The limit is capped at half of http.max_conns, and at 256 with S3. Visitors to public
+	// pages can use at most a quarter of it. Default: 512.
 	MaxTransfers int `toml:"max_transfers"`
-	// MemoryBytes bounds what making thumbnails and cleaning videos take together; small ones can have a sixth more. An image that needs more is
-	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
-	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
+	// MemoryBytes limits the total memory for creating thumbnails and stripping video metadata. Small
+	// files may exceed it by a sixth. A photo needs about 6 bytes per pixel, and is rejected if it does
+	// not fit. Between garbage collections, actual usage can be two to three times the limit. Default: 512
+	// MiB or a quarter of the memory, whichever is less.
 	MemoryBytes int64 `toml:"memory_bytes"`
 }
 
-// DefaultConfig returns the defaults.
+// DefaultConfig returns the default file storage settings.
 func DefaultConfig() Config { return Config{MaxTransfers: 512, MemoryBytes: media.DefaultMemoryBytes} }
 
 const (
 	maxTransfersLimit = 100_000
-	// MinMemoryBytes is enough for an image of two million pixels.
+	// MinMemoryBytes is the lowest valid MemoryBytes, enough for a 2-megapixel image.
 	MinMemoryBytes = 32 << 20
 )
 
-// Validate reports what is wrong with c, apart from S3. The error begins with a key.
+// Validate checks all settings except S3. The error message starts with the invalid key.
 func (c Config) Validate() error {
 	if c.MaxTransfers < 1 || c.MaxTransfers > maxTransfersLimit {
 		return fmt.Errorf("max_transfers is %d; it must be from 1 to %d", c.MaxTransfers, maxTransfersLimit)
@@ -44,21 +46,23 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// A Scanner is a tenant's server that looks at each file before others can fetch it.
+// Scanner configures an external service, such as a virus scanner, that must accept each file before other
+// users can download it.
 type Scanner struct {
-	// URL receives a POST with the address of each file, and answers {"refused": false} or {"refused": true}.
-	// After any other answer it is asked again later. Default: none; files are not held back.
+	// URL receives a POST with each file's download URL, and must respond with {"refused": false} or
+	// {"refused": true}. Any other response causes a retry. Default: none; files are not scanned.
 	URL string `toml:"url"`
-	// Secret signs the requests, as that of a webhook does.
+	// Secret signs the requests in the same way as webhooks.
 	Secret string `toml:"secret"`
 }
 
-// webhook trusts the address, because only the operator can set it, and a scanner is usually on the local network.
+// webhook allows plain HTTP and private addresses, because only the operator can set the URL and scanners
+// usually run on the local network.
 func (sc Scanner) webhook() outbound.Webhook {
 	return outbound.Webhook{URL: sc.URL, Secret: sc.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
 
-// Validate reports everything that is wrong with s. Each line begins with a key.
+// Validate reports all invalid settings, one per line. Each line starts with the key.
 func (sc Scanner) Validate() error {
 	if sc == (Scanner{}) {
 		return nil

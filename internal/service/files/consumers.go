@@ -9,13 +9,13 @@ import (
 	"kith/storage/keyfile"
 )
 
-// The names of the consumers that delete.
+// The names of the journal consumers that delete discarded objects and leftover upload files.
 const (
 	DeletionsConsumer = "files"
-	UploadsConsumer   = "uploads" // Apart, so that it does not wait for S3.
+	UploadsConsumer   = "uploads" // Separate, so that an S3 outage does not block local cleanup.
 )
 
-// maxDeletions bounds the deletions of each kind at one time. 16: one for each blob index.
+// maxDeletions limits each consumer's concurrent deletions to one per blob index shard.
 const maxDeletions = 16
 
 // Consumer is a journal consumer for one type of file event. It implements host.Consumer.
@@ -24,7 +24,7 @@ type Consumer struct {
 	handle  func(entity.JournalEntry) error
 }
 
-// Consumers returns the consumers of the feature files, by name.
+// Consumers returns the journal consumers that the files feature declares, by name.
 func (s *Service) Consumers() map[string]*Consumer {
 	return map[string]*Consumer{
 		DeletionsConsumer: {s, limitConcurrency(s.DeleteDiscarded)},
@@ -36,26 +36,26 @@ func (s *Service) Consumers() map[string]*Consumer {
 // Wants implements host.Consumer.
 func (*Consumer) Wants(entity.Tenant) bool { return true }
 
-// Handle implements host.Consumer. The host has one event at a time for each entity.
+// Handle implements host.Consumer. The host delivers one event at a time per entity.
 func (c *Consumer) Handle(e entity.JournalEntry, done func(error)) {
 	if !c.service.group.Go(func() { done(c.run(e)) }) {
-		go done(errStopping) // It ends when done returns.
+		go done(entity.ErrServerStopping) // The goroutine exits when done returns.
 	}
 }
 
 func (c *Consumer) run(e entity.JournalEntry) error {
 	if !c.service.group.WaitReady() {
-		return errStopping
+		return entity.ErrServerStopping
 	}
 	return c.service.group.Try(func() error { return c.handle(e) })
 }
 
-// callFor returns a call of the server itself to the entity of an event.
+// callFor builds a call from the server to the entity that emitted e.
 func (s *Service) callFor(e entity.JournalEntry, method string, req entity.Message) *entity.Call {
 	return &entity.Call{Method: s.Registry.ByName(method), To: e.Ref, Caller: entity.Caller{Tenant: e.Ref.Tenant}, Req: req}
 }
 
-// limitConcurrency returns a function that runs another one at most maxDeletions times at once.
+// limitConcurrency wraps handle so that at most maxDeletions calls run at once.
 func limitConcurrency(handle func(entity.JournalEntry) error) func(entity.JournalEntry) error {
 	places := make(chan struct{}, maxDeletions)
 	return func(e entity.JournalEntry) error {
@@ -65,7 +65,8 @@ func limitConcurrency(handle func(entity.JournalEntry) error) func(entity.Journa
 	}
 }
 
-// discarded returns the object of an ObjectDiscarded, or "" if it was deleted long ago.
+// discarded returns the object name for an ObjectDiscarded event, or "" if the object was deleted and the
+// event has expired.
 func (s *Service) discarded(e entity.JournalEntry) (name string, err error) {
 	found, err := await[*pb.DiscardedResponse](s, s.callFor(e, "Files.Discarded", &pb.DiscardedRequest{Seq: e.Seq}))
 	if err != nil || found.Object == "" {
@@ -74,7 +75,8 @@ func (s *Service) discarded(e entity.JournalEntry) (name string, err error) {
 	return Name(e.Ref.Tenant, found.Object), nil
 }
 
-// DeleteDiscarded deletes the object of an ObjectDiscarded, and then lets its blob index forget it.
+// DeleteDiscarded deletes the object named by an ObjectDiscarded event, including its copies on other
+// nodes, and records the deletion in the blob index.
 func (s *Service) DeleteDiscarded(e entity.JournalEntry) error {
 	name, err := s.discarded(e)
 	if name == "" {
@@ -90,14 +92,13 @@ func (s *Service) DeleteDiscarded(e entity.JournalEntry) error {
 	return err
 }
 
-// WithoutDeletions calls do, and deletes no object until it returns. Its context ends with Stop.
+// WithoutDeletions runs do with all object deletions blocked. Stop cancels the context passed to do.
 func (s *Service) WithoutDeletions(do func(context.Context) error) error {
 	s.deletionMu.Lock()
 	defer s.deletionMu.Unlock()
 	return do(s.group.Context())
 }
 
-// delete deletes an object.
 func (s *Service) delete(name string) error {
 	s.deletionMu.RLock()
 	defer s.deletionMu.RUnlock()
@@ -105,7 +106,7 @@ func (s *Service) delete(name string) error {
 	if err != nil {
 		return err
 	}
-	release() // An upload that was storing it has ended, and none will begin.
+	release() // The lock only waits out an upload in progress; no new one can start.
 	if err = s.recordStoreResult(s.Store.Delete(s.group.Context(), name)); err == nil {
 		s.metrics.deleted.Inc()
 		s.forgetLoss(name)
@@ -113,7 +114,7 @@ func (s *Service) delete(name string) error {
 	return err
 }
 
-// deletePartial deletes what is left of the upload of a discarded object.
+// deletePartial deletes the local upload files of a discarded object.
 func (s *Service) deletePartial(e entity.JournalEntry) error {
 	name, err := s.discarded(e)
 	if name == "" {

@@ -12,41 +12,40 @@ import (
 	"kith/storage/objects"
 )
 
-// recheckInterval is how often a download asks whether it may go on. Half a second, so that whoever is removed
-// gets nothing a second later.
+// recheckInterval is how often a download rechecks access, so that a removed member is cut off within a
+// second.
 const recheckInterval = 500 * time.Millisecond
-
-// ErrLost says that the store works, and does not have all bytes of a file.
-var ErrLost = entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again")
 
 // A Size selects an image or one of its thumbnails.
 type Size uint8
 
-// If an image is too small to have a thumbnail, the next larger size takes its place.
+// The available sizes. If an image is too small to have the requested thumbnail, the next larger size is
+// served.
 const (
 	Original Size = iota
-	Medium        // fits into 1280 pixels
-	Small         // fits into 320 pixels
+	Medium        // at most 1280 pixels per side
+	Small         // at most 320 pixels per side
 )
 
-// A File is one that somebody may fetch.
+// A File is a stored file or thumbnail that a caller is authorized to download.
 type File struct {
 	Kind  pb.FileMetadata_Kind
 	Mime  string
 	Name  string // may be empty
 	Bytes int64
-	// ByLink says that it goes to whoever has a link. Their transfers must not take the places of its maker.
+	// ByLink marks a download through a shared link. Such downloads do not use the transfer slots of the
+	// link's creator.
 	ByLink bool
 
 	service  *Service
 	who      entity.Caller
 	place    *pb.FilePlace
 	object   string
-	offset   int64    // in the object
-	checksum []uint32 // one, or none
+	offset   int64    // start of this size within the object
+	checksum []uint32 // the expected CRC-32C; empty if unknown
 }
 
-// Find returns a file, or why the caller cannot fetch it.
+// Find checks that who may download the file at place, and returns it in the requested size.
 func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
 	f := &File{service: s, who: who, place: place}
 	found, err := f.locate()
@@ -74,12 +73,13 @@ func (f *File) name() string { return Name(f.who.Tenant, f.object) }
 
 func (f *File) locate() (*pb.LocateFileResponse, error) {
 	if f.service.group.Context().Err() != nil {
-		return nil, errStopping
+		return nil, entity.ErrServerStopping
 	}
 	return call[*pb.LocateFileResponse](f.service, f.who, &pb.LocateFileRequest{File: f.place})
 }
 
-// Open returns a range of the file. allowed is called whenever the right to the file is checked again.
+// Open starts downloading a byte range of the file. allowed is an additional check that runs with each
+// periodic access check; an error from it aborts the download.
 func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) {
 	end, err := f.begin()
 	if err != nil {
@@ -104,7 +104,7 @@ func (f *File) begin() (end func(), err error) {
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 	s := f.service
 	for {
-		if bytes < f.Bytes && s.IsCorrupt(f.name()) { // A range has no checksum, and would complete a download that was broken off.
+		if bytes < f.Bytes && s.IsCorrupt(f.name()) { // Ranges cannot be verified, so resuming would complete a corrupt download.
 			return nil, s.metrics.problem(objectLost, ErrLost)
 		}
 		body, err := s.Store.Open(s.group.Context(), f.name(), f.offset+from, bytes)
@@ -121,11 +121,11 @@ func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
 		case found.Object == f.object:
 			return nil, s.recordLoss(f.name(), loss{})
 		}
-		f.object = found.Object // An equal one has just taken its place.
+		f.object = found.Object // Deduplication just replaced the object; retry with the new one.
 	}
 }
 
-// A Download has bytes of a file for as long as its reader may have them. It must be closed.
+// A Download streams a file, and fails if the user loses access to it. The caller must close it.
 type Download struct {
 	file     *File
 	body     io.ReadCloser
@@ -133,13 +133,14 @@ type Download struct {
 	asked    time.Time
 	end      func()
 	read     int64
-	checksum uint32 // of these bytes
+	checksum uint32 // CRC-32C of the bytes read so far
 }
 
-// Context returns a context that ends when the server stops.
+// Context returns a context that is canceled when the server stops.
 func (r *Download) Context() context.Context { return r.file.service.group.Context() }
 
-// Read implements io.Reader. Of a whole file that the disk has changed, it keeps back the end.
+// Read implements io.Reader. If a full download fails its checksum, Read returns ErrLost instead of the
+// final bytes.
 func (r *Download) Read(b []byte) (int, error) {
 	if time.Since(r.asked) >= recheckInterval {
 		r.asked = time.Now()
@@ -161,14 +162,14 @@ func (r *Download) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// WriteTo implements io.WriterTo, with a buffer that is larger than that of most callers.
+// WriteTo implements io.WriterTo using a pooled 64 KiB buffer.
 func (r *Download) WriteTo(w io.Writer) (int64, error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
 	defer buffers.Put(buffer)
 	return io.CopyBuffer(struct{ io.Writer }{w}, struct{ io.Reader }{r}, buffer[:])
 }
 
-// Close implements io.Closer.
+// Close closes the object and releases the transfer slot.
 func (r *Download) Close() error {
 	r.end()
 	return r.body.Close()

@@ -14,13 +14,13 @@ import (
 	"kith/internal/media"
 )
 
-// cleanSuffix ends the name of an image without its metadata, beside its upload.
+// cleanSuffix is appended to an upload's path for the copy of an image with its metadata stripped.
 const cleanSuffix = ".clean"
 
-// finish makes a file of an upload that has all its bytes.
+// finish processes a fully received upload, stores its object, and marks the file as complete.
 func (u *upload) finish() error {
 	path := u.uploadPath(u.name)
-	defer remove(path + cleanSuffix) //nolint:errcheck // It goes with the object at the latest.
+	defer remove(path + cleanSuffix) //nolint:errcheck // On failure, it is removed when the object is deleted.
 	facts, object, err := u.clean()
 	if err != nil {
 		return err
@@ -49,12 +49,12 @@ func (u *upload) finish() error {
 	}
 	u.durable = u.row.Length
 	u.metrics.uploads.Inc()
-	_ = errors.Join(remove(path+confirmedSuffix), remove(path)) // They go at the next start at the latest.
+	_ = errors.Join(remove(path+confirmedSuffix), remove(path)) // On failure, the next startup removes them.
 	return nil
 }
 
-// clean detects an upload's type, strips its metadata, and returns the path of the result.
-// It refuses a photo or video whose metadata cannot be stripped.
+// clean detects an upload's type, strips its metadata, and returns the path of the result. It rejects a
+// photo or video whose metadata cannot be stripped.
 func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 	facts = &pb.FileMetadata{Mime: "application/octet-stream", Bytes: u.row.Length}
 	if u.row.Original {
@@ -84,20 +84,12 @@ func (u *upload) clean() (facts *pb.FileMetadata, path string, err error) {
 	case errors.Is(err, media.ErrTooManyPixels):
 		err = u.refuse(tooManyPixels, errTooManyPixels)
 	case errors.Is(err, media.ErrBusy):
-		err = u.metrics.problem(overloaded, entity.Errorf(entity.Overloaded, "too many files are being prepared; try again"))
+		err = u.metrics.problem(overloaded, errMediaProcessingBusy)
 	default:
 		err = u.recordStoreResult(err)
 	}
 	return nil, "", err
 }
-
-// The web client converts an image and retries after an error that starts with "this image".
-var (
-	errInvalidImage  = entity.Errorf(entity.Invalid, "this image is not a valid JPEG, PNG, GIF or WebP file; convert it, or send the original")
-	errTooManyPixels = entity.Errorf(entity.TooLarge, "this image has too many pixels; make it smaller, or send the original")
-	errInvalidVideo  = entity.Errorf(entity.Invalid, "this is not audio or video in a format that browsers play; convert it, or send the original")
-	errUncleanable   = entity.Errorf(entity.Invalid, "this file may contain a location that cannot be removed; convert it, or send the original")
-)
 
 func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path string, err error) {
 	end, err := u.owner.acquireCleaner(u.group.Context())
@@ -123,7 +115,7 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileMetadata) (path stri
 }
 
 func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
-	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
+	if err := remove(path); err != nil { // It may be hard-linked to the object from an earlier attempt.
 		return err
 	}
 	if err := u.requireDiskSpace(u.row.Length); err != nil {
@@ -141,7 +133,7 @@ func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
 	return errors.Join(err, w.Flush(), out.Close())
 }
 
-// refuse deletes an upload that can never be completed.
+// refuse deletes an upload that can never be completed, counts the problem, and returns why.
 func (u *upload) refuse(p problem, why error) error {
 	if _, err := call[*pb.DeleteFileResponse](u.Service, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
 		return err
@@ -152,7 +144,7 @@ func (u *upload) refuse(p problem, why error) error {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// measure returns the hash of an object, and adds the checksums of its parts to the facts.
+// measure returns the SHA-256 of the file at path, and appends the CRC-32C of each of its parts to facts.
 func measure(path string, facts *pb.FileMetadata) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

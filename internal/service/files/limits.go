@@ -13,31 +13,26 @@ import (
 	"kith/internal/media"
 )
 
-// Refusals that have a status of their own in HTTP.
-var (
-	ErrLocked   = entity.Errorf(entity.Conflict, "the server is still busy with this upload; try again in a moment")
-	ErrChecksum = entity.Errorf(entity.Invalid, "these bytes do not match their checksum; send them again")
-	ErrStalled  = entity.Errorf(entity.Expired, "the bytes came too slowly; ask for the offset and go on from there")
-	ErrDiskFull = entity.Errorf(entity.Overloaded, "the server has no room for files just now; try again later")
-)
-
 const (
-	// bufferBytes is the memory of one transfer.
+	// bufferBytes is the buffer size per transfer.
 	bufferBytes = 64 << 10
-	// maxUserTransfers bounds the transfers of one person. 32: behind a proxy a browser asks for a whole
-	// screen of thumbnails at once.
+	// maxUserTransfers limits one user's concurrent transfers. Behind a proxy, a browser may request a
+	// full screen of thumbnails at once.
 	maxUserTransfers = 32
-	// maxUserTransfersBusy applies while half of all places are taken, so that a few people cannot take the rest.
+	// maxUserTransfersBusy is the per-user limit once half of all slots are in use, so that a few users
+	// cannot take the rest.
 	maxUserTransfersBusy = 2
-	// visitorsPart says that all who have no account share a quarter of the places. So they never make it busy for the others.
+	// visitorsPart limits anonymous visitors to a quarter of all slots, so that they alone cannot trigger
+	// maxUserTransfersBusy for signed-in users.
 	visitorsPart = 4
-	// turnWait is how long a file waits until other files of its owner are clean.
+	// turnWait is how long a file waits for the same user's other files to finish processing.
 	turnWait = 30 * time.Second
-	// lockWait is how long a request waits for another one of the same upload to end.
+	// lockWait is how long a request waits for an earlier request to release the same upload.
 	lockWait = 5 * time.Second
 )
 
-// Descriptors returns how many files a Service has open at most: each transfer its upload, and what is made of it.
+// Descriptors returns the maximum number of file descriptors that a Service uses. Each transfer needs two:
+// the upload and its processed copy.
 func Descriptors(transfers int) int { return 2*transfers + 3*maxDeletions + partitions }
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
@@ -50,19 +45,21 @@ type transfers struct {
 
 	mu       sync.Mutex // guards the fields below
 	all      int
-	visitors int // of all
+	visitors int // anonymous transfers, included in all
 	of       map[ratelimit.User]*userTransfers
 }
 
 // userTransfers tracks one user's transfers in progress.
 type userTransfers struct {
 	transfers int
-	linked    map[string]int // those that go to whoever has a link, by file
-	// cleaning is full while one of their files is cleaned or waits for the cleaner. So people take turns there.
+	linked    map[string]int // downloads through shared links, by object name
+	// cleaning is a semaphore that admits one of the user's files to the media cleaner at a time, so that
+	// users share it fairly.
 	cleaning chan struct{}
 }
 
-// acquireCleaner waits until no other file of the user is being cleaned. The turn lasts until end is called.
+// acquireCleaner waits until none of the user's other files is being processed. The caller must call end
+// to release the semaphore.
 func (ut *userTransfers) acquireCleaner(ctx context.Context) (end func(), err error) {
 	select {
 	case ut.cleaning <- struct{}{}:
@@ -74,18 +71,19 @@ func (ut *userTransfers) acquireCleaner(ctx context.Context) (end func(), err er
 	}
 }
 
-// delayUnit is what a token of delayRate stands for. Less is not counted.
+// delayUnit is the processing time per delayRate token. Shorter durations are free.
 const delayUnit = 10 * time.Millisecond
 
-// delayRate is for how long one person's images and videos may hold up those of others: six seconds, and then a twentieth of the time.
+// delayRate limits how long one user's media processing can block other users: a burst of 6 seconds, then
+// 5% of the time.
 var delayRate = ratelimit.Rate{Each: 20 * delayUnit, Burst: int(6 * time.Second / delayUnit)}
 
-// chargeDelay counts such time, and reports whether the person has any left.
+// chargeDelay charges spent to the user's delayRate budget, and reports whether any budget remains.
 func (t *transfers) chargeDelay(who entity.Caller, spent time.Duration) bool {
 	return t.delays.Charge(ratelimit.User{Tenant: who.Tenant, Number: who.Number}, delayRate, int(spent/delayUnit), time.Now()) == 0
 }
 
-// begin takes a place until end is called.
+// begin acquires a transfer slot. The caller must call end to release it.
 func (t *transfers) begin(who entity.Caller) (ut *userTransfers, end func(), err error) {
 	user := ratelimit.User{Tenant: who.Tenant, Number: who.Number}
 	t.mu.Lock()
@@ -99,9 +97,9 @@ func (t *transfers) begin(who entity.Caller) (ut *userTransfers, end func(), err
 	}
 	switch {
 	case t.all >= t.limit || taken >= most:
-		return nil, nil, t.metrics.problem(overloaded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
+		return nil, nil, t.metrics.problem(overloaded, errFileTransfersOverloaded)
 	case ut.transfers >= maxUserTransfers || ut.transfers >= maxUserTransfersBusy && taken >= most/2:
-		return nil, nil, t.metrics.problem(overloaded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
+		return nil, nil, t.metrics.problem(overloaded, errTooManyTransfers)
 	}
 	t.all, t.visitors = t.all+1, t.visitors+visitor
 	ut.transfers++
@@ -118,7 +116,8 @@ func (t *transfers) begin(who entity.Caller) (ut *userTransfers, end func(), err
 	}), nil
 }
 
-// beginLinked is begin for whoever has a link to a file. They take no place of its maker, and half of those of all the maker's links.
+// beginLinked is like begin, for a download through a shared link. All links by one creator share a
+// separate pool of slots, of which one file can use at most half.
 func (t *transfers) beginLinked(maker entity.Caller, file string) (end func(), err error) {
 	maker.Number = ratelimit.LinksOf(maker).Number
 	ut, ended, err := t.begin(maker)
@@ -136,13 +135,13 @@ func (t *transfers) beginLinked(maker entity.Caller, file string) (end func(), e
 	end = sync.OnceFunc(func() { count(-1); ended() })
 	if count(1) > maxUserTransfers/2 {
 		end()
-		return nil, t.metrics.problem(overloaded, entity.Errorf(entity.Exhausted, "too many are fetching this file at once"))
+		return nil, t.metrics.problem(overloaded, errTooManyLinkDownloads)
 	}
 	return end, nil
 }
 
-// locks let only one request work on an object. A later one interrupts the earlier one, whose connection
-// has probably broken without anybody noticing.
+// locks gives one request at a time access to an object. A new request preempts the current holder, whose
+// connection has probably dropped silently.
 type locks struct {
 	mu   sync.Mutex // guards held
 	held map[string]*lock
@@ -153,7 +152,8 @@ type lock struct {
 	released  chan struct{}
 }
 
-// take waits for a lock. The context that it returns ends when somebody else wants it.
+// take acquires the lock for name, or returns ErrLocked after lockWait. The returned context is canceled
+// when another request wants the lock.
 func (l *locks) take(ctx context.Context, name string) (wanted context.Context, release func(), err error) {
 	late := time.NewTimer(lockWait)
 	defer late.Stop()
@@ -177,7 +177,7 @@ func (l *locks) take(ctx context.Context, name string) (wanted context.Context, 
 	}, nil
 }
 
-// claim takes a lock, or returns who has it.
+// claim acquires the lock for name and returns nil, or returns the current holder.
 func (l *locks) claim(name string, mine *lock) *lock {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -191,7 +191,7 @@ func (l *locks) claim(name string, mine *lock) *lock {
 	return nil
 }
 
-// requireDiskSpace returns an error if so many more bytes would leave too little of the disk to messages.
+// requireDiskSpace returns ErrDiskFull if writing bytes would cut into the space reserved for messages.
 func (s *Service) requireDiskSpace(bytes uint64) error {
 	if err := s.checkDiskSpace(bytes); err != nil {
 		return s.recordStoreResult(err)
@@ -203,12 +203,12 @@ func (s *Service) requireDiskSpace(bytes uint64) error {
 func (s *Service) DiskSpaceWarning() error {
 	const photoBytes = 16 << 20
 	if err := s.checkDiskSpace(photoBytes); err != nil {
-		return fmt.Errorf("uploads are refused, because of the disk for files: %w", err)
+		return fmt.Errorf("uploads are being rejected because the disk for files is full or unavailable: %w", err)
 	}
 	return nil
 }
 
-// checkDiskSpace is requireDiskSpace, but counts nothing.
+// checkDiskSpace is like requireDiskSpace, but returns the raw error and records no metrics.
 func (s *Service) checkDiskSpace(bytes uint64) error {
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(s.Dir, &disk); err != nil {

@@ -14,28 +14,31 @@ import (
 	"kith/storage/objects"
 )
 
-// maxLosses bounds the lost objects that are remembered and logged. More mean a failing disk, which a check shows.
+// maxLosses limits the lost objects that are tracked and logged. More than this indicates a failing disk,
+// and Check finds them all.
 const maxLosses = 1000
 
-// losses are what the Service has noticed since its start, and only an operator or another node can repair.
+// losses tracks the missing or corrupt objects detected since startup. Only an operator or another node
+// can restore them.
 type losses struct {
 	mu      sync.Mutex // guards the fields below
 	objects map[string]loss
 }
 
-// A loss says what is wrong with an object.
+// loss describes the damage to an object.
 type loss struct {
-	corrupt bool  // a part has other bytes than it should; false: the object is missing or too short
-	offset  int64 // of that part
+	corrupt bool  // true for a checksum mismatch; false if missing or truncated
+	offset  int64 // offset of the corrupt part
 }
 
-// recordLoss notes the loss of an object, and returns the refusal.
+// recordLoss records that an object is damaged and returns ErrLost. In a cluster, corruption also triggers
+// a repair.
 func (s *Service) recordLoss(name string, l loss) error {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
 	old, known := s.losses.objects[name]
 	if !known && len(s.losses.objects) < maxLosses {
-		s.Log.Error("an object of a file is lost; copy it back from a backup", "object", name, "changed", l.corrupt)
+		s.Log.Error("file object is missing or corrupt; restore it from a backup", "object", name, "changed", l.corrupt)
 		known = true
 	}
 	if known && !old.corrupt {
@@ -46,7 +49,7 @@ func (s *Service) recordLoss(name string, l loss) error {
 	return s.metrics.problem(objectLost, ErrLost)
 }
 
-// markRepaired forgets a loss that an object does not have.
+// markRepaired clears the recorded loss of an object if it equals l.
 func (s *Service) markRepaired(name string, l loss) {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
@@ -55,14 +58,14 @@ func (s *Service) markRepaired(name string, l loss) {
 	}
 }
 
-// forgetLoss forgets any loss of an object.
+// forgetLoss clears any recorded loss of an object.
 func (s *Service) forgetLoss(name string) {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
 	delete(s.losses.objects, name)
 }
 
-// IsCorrupt reports whether reading has found that the disk has changed an object.
+// IsCorrupt reports whether an earlier read found the object to be corrupt.
 func (s *Service) IsCorrupt(name string) bool {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
@@ -74,18 +77,19 @@ func (s *Service) LossWarning() error {
 	s.losses.mu.Lock()
 	defer s.losses.mu.Unlock()
 	if names := slices.Collect(maps.Keys(s.losses.objects)); len(names) > 0 {
-		return fmt.Errorf("objects of files are missing or damaged (%d, such as %s); the log names them: copy them back from a backup", len(names), slices.Min(names))
+		return fmt.Errorf("file objects are missing or damaged (%d, such as %s); find their names in the log and restore them from a backup", len(names), slices.Min(names))
 	}
 	return nil
 }
 
-// ErrCorrupt says that an object has its size, but not its bytes.
-var ErrCorrupt = errors.New("the disk has changed its bytes")
+// ErrCorrupt means that an object has the expected size but the wrong content.
+var ErrCorrupt = errors.New("object content does not match its hash")
 
 // HashMatcher reports whether a SHA-256 hash matches an object.
 type HashMatcher func(hash []byte) (bool, error)
 
-// Verify reads an object, and returns ErrCorrupt if its hash does not fit. Without fits it only has to be readable.
+// Verify reads an object and returns ErrCorrupt if fits rejects its SHA-256. If fits is nil, it checks
+// only that the object is readable.
 func Verify(ctx context.Context, store objects.Store, name string, bytes int64, fits HashMatcher) error {
 	r, err := store.Open(ctx, name, 0, bytes)
 	if err != nil {
@@ -103,15 +107,15 @@ func Verify(ctx context.Context, store objects.Store, name string, bytes int64, 
 	return err
 }
 
-// Reread reads an object, and notes whether the disk has changed it. If so, it adds it to changed. One that is missing or
-// too short may just have been deleted: Check can tell.
+// Reread verifies an object and adds it to changed if it is corrupt. It ignores missing and truncated
+// objects, which only Check can distinguish from concurrent deletions.
 func (s *Service) Reread(name string, bytes int64, fits HashMatcher, changed *Finding) error {
 	switch err := Verify(s.group.Context(), s.Store, name, bytes, fits); {
 	case err == nil:
 		s.forgetLoss(name)
-	case errors.Is(err, ErrCorrupt), errors.Is(err, syscall.EIO): // The second is how a disk with checksums says it.
+	case errors.Is(err, ErrCorrupt), errors.Is(err, syscall.EIO): // Checksumming file systems report corruption as EIO.
 		changed.add(name, bytes)
-		_ = s.recordLoss(name, loss{corrupt: true}) // There is nobody to refuse.
+		_ = s.recordLoss(name, loss{corrupt: true}) // The returned error is meant for clients.
 	case !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged):
 		return err
 	}

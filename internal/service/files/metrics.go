@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// A problem is what can go wrong with a file.
+// problem is a label value of kith_files_problems_total.
 type problem string
 
 const (
@@ -36,26 +36,26 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
 	m := &metrics{
-		uploads:   counter("kith_files_uploads_total", "Uploads that were completed."),
-		deleted:   counter("kith_files_deleted_total", "Objects that were deleted, because no file needed them any more."),
-		received:  counter("kith_files_received_bytes_total", "Bytes of files that clients have sent."),
-		sent:      counter("kith_files_sent_bytes_total", "Bytes of files that clients have fetched."),
+		uploads:   counter("kith_files_uploads_total", "Completed uploads."),
+		deleted:   counter("kith_files_deleted_total", "Unreferenced objects deleted from the store."),
+		received:  counter("kith_files_received_bytes_total", "File bytes uploaded by clients."),
+		sent:      counter("kith_files_sent_bytes_total", "File bytes downloaded by clients."),
 		transfers: prometheus.NewGauge(prometheus.GaugeOpts{Name: "kith_files_transfers", Help: "Uploads and downloads in progress."}),
 		problems: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_files_problems_total", Help: "Problems with files, by what was wrong.",
+			Name: "kith_files_problems_total", Help: "File transfer and storage problems, by type.",
 		}, []string{"problem"}),
 	}
 	for _, p := range []problem{
 		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, diskFull, storeDown, objectLost, scannerDown, scanRefused,
 	} {
-		m.problems.WithLabelValues(string(p)) // So that alerts see the first one.
+		m.problems.WithLabelValues(string(p)) // Start at zero, so that alerts see the first increment.
 	}
 	return m, errors.Join(r.Register(m.uploads), r.Register(m.deleted), r.Register(m.received), r.Register(m.sent), r.Register(m.transfers), r.Register(m.problems))
 }
 
 func (m *metrics) count(p problem) { m.problems.WithLabelValues(string(p)).Inc() }
 
-// problem counts a problem, and returns the refusal for it.
+// problem counts p and returns the given error.
 func (m *metrics) problem(p problem, refusal error) error {
 	m.count(p)
 	return refusal

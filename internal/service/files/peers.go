@@ -8,32 +8,31 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/storage/keyfile"
 	"kith/storage/objects"
 )
 
-// Peers are the other nodes of a cluster. A single server has none that have anything.
+// Peers gives access to the files on the other nodes of a cluster.
 type Peers interface {
-	// Clustered reports whether there can be any.
+	// Clustered reports whether this server is part of a cluster.
 	Clustered() bool
-	// Upload returns the first bytes of an unfinished upload, from a node that has so many.
+	// Upload fetches the first length bytes of an unfinished upload from a node that has them.
 	Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error)
-	// Repair has lost objects replaced by theirs, soon. It does not block.
+	// Repair starts replacing lost objects with copies from other nodes. It does not block.
 	Repair()
-	// DeleteCopies has them call DeleteCopy.
+	// DeleteCopies calls DeleteCopy on the other nodes.
 	DeleteCopies(ctx context.Context, name string)
 }
 
-// confirmedSuffix ends the name of a file beside an upload, which says how many of its bytes this node has seen counted in the row.
-// The size of the upload does not say that: it may end with a chunk that was refused or broke off here, while the row counts
-// the one that the client has then sent to another node. To cut such a chunk off would not survive a crash.
+// confirmedSuffix names a sidecar file that stores how many bytes of this node's copy of an upload are
+// committed. The copy's size is not enough: it may end with a rejected or interrupted chunk that the
+// client then resent to another node. Truncating such a chunk would not be crash-safe.
 const confirmedSuffix = ".vouched"
 
 func (s *Service) clustered() bool { return s.Peers != nil && s.Peers.Clustered() }
 
-// has reports whether this node has the first bytes of an upload, of which its row counts at least so many.
+// has reports whether this node has the first length committed bytes of an upload.
 func (s *Service) has(name string, length uint64) bool {
 	if info, err := os.Stat(s.uploadPath(name)); err != nil || uint64(info.Size()) < length {
 		return false
@@ -48,13 +47,14 @@ func (s *Service) confirmedBytes(name string) uint64 {
 	return 0
 }
 
-// confirm notes how many bytes count. It is called after the row has counted them, and before any of them are replaced. A single
-// server notes it too, because it may found a cluster, but does not wait for the disk.
+// confirm writes the committed length to the sidecar file. Call it after the row is updated, and before
+// overwriting any committed bytes. A standalone server also writes the file, in case it later forms a
+// cluster, but skips the fsync.
 func (u *upload) confirm(length uint64) error {
 	if u.confirmedBytes(u.name) == length {
 		return nil
 	}
-	f, err := os.OpenFile(u.uploadPath(u.name)+confirmedSuffix, os.O_CREATE|os.O_WRONLY, 0o600) // Not emptied: another node may be asking.
+	f, err := os.OpenFile(u.uploadPath(u.name)+confirmedSuffix, os.O_CREATE|os.O_WRONLY, 0o600) // No O_TRUNC: a peer's request may be reading it.
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,8 @@ func (u *upload) confirm(length uint64) error {
 	return errors.Join(err, f.Close())
 }
 
-// requireOwnership refuses a request whose upload has gone on at another node meanwhile. Only this node knows of its lock.
+// requireOwnership returns errTakenOver if the upload has advanced on another node. The upload lock cannot
+// prevent that, because it is local to this node.
 func (u *upload) requireOwnership() error {
 	if !u.clustered() {
 		return nil
@@ -76,14 +77,13 @@ func (u *upload) requireOwnership() error {
 	return err
 }
 
-var errTakenOver = entity.Errorf(entity.Conflict, "another request has taken over this upload")
-
 func validName(name string) bool {
 	file := strings.Replace(name, "/", "-", 1)
 	return uploadFile.FindString(file) == file
 }
 
-// OpenUpload opens an unfinished upload for another node, if this one has so many bytes of it that count.
+// OpenUpload opens an unfinished upload for a peer. It returns objects.ErrNotFound if this node has fewer
+// than length committed bytes.
 func (s *Service) OpenUpload(name string, length uint64) (*os.File, error) {
 	if !validName(name) {
 		return nil, objects.ErrName
@@ -94,7 +94,8 @@ func (s *Service) OpenUpload(name string, length uint64) (*os.File, error) {
 	return os.Open(s.uploadPath(name))
 }
 
-// DeleteCopy deletes what this node has of an object that the leader has deleted.
+// DeleteCopy deletes this node's copy of an object that the leader has deleted, along with any upload
+// files.
 func (s *Service) DeleteCopy(name string) error {
 	if !validName(name) {
 		return objects.ErrName
@@ -102,7 +103,7 @@ func (s *Service) DeleteCopy(name string) error {
 	return errors.Join(s.deleteUpload(name), s.delete(name))
 }
 
-// adopt fetches the durable bytes of an upload that has come so far on another node.
+// adopt copies the committed bytes of an upload from another node, so that it can resume here.
 func (u *upload) adopt() (err error) {
 	if u.Peers == nil {
 		return objects.ErrNotFound

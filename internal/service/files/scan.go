@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// MaxScans bounds the questions to one tenant's scanner at a time.
+	// MaxScans limits concurrent requests to one tenant's scanner.
 	MaxScans = 8
-	// scanTimeout bounds one of them. A scanner that needs longer answers without a verdict.
+	// scanTimeout limits one scan request. A scanner that needs longer should return an empty response,
+	// which is retried later.
 	scanTimeout = 10 * time.Second
 )
 
-// A scanner is a Scanner at work.
+// scanner is a tenant's Scanner with its runtime state.
 type scanner struct {
 	Scanner
 	tenant string
@@ -27,7 +28,7 @@ type scanner struct {
 	down   atomic.Bool
 }
 
-// A scanRequest is what a scanner gets, in the format of Standard Webhooks.
+// scanRequest is the request body sent to a scanner, in the Standard Webhooks format.
 type scanRequest struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
@@ -44,7 +45,8 @@ type scanData struct {
 	URL    string `json:"url"`
 }
 
-// scan asks the tenant's scanner about a file. Without a verdict, the owner's entity has it asked again later.
+// scan submits a quarantined file to the tenant's scanner and records the result. If there is no verdict,
+// the owner's entity schedules a retry.
 func (s *Service) scan(e entity.JournalEntry) error {
 	waits, err := await[*pb.UnscannedResponse](s, s.callFor(e, "Files.Unscanned", &pb.UnscannedRequest{Seq: e.Seq}))
 	if err != nil || waits.File == nil {
@@ -59,10 +61,10 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	judged := &pb.RecordScanRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
 	switch wasDown := sc.down.Swap(err != nil); {
 	case s.group.Context().Err() != nil:
-		return errStopping
+		return entity.ErrServerStopping
 	case err != nil:
 		if s.metrics.count(scannerDown); !wasDown {
-			s.Log.Warn("a scanner fails; new files are held back", "tenant", sc.tenant, "error", err)
+			s.Log.Warn("file scanner failed; new files stay quarantined", "tenant", sc.tenant, "error", err)
 		}
 	case judged.Refused:
 		s.metrics.count(scanRefused)
@@ -71,7 +73,7 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	return err
 }
 
-// verdict returns nil if the scanner does not know yet.
+// verdict calls the scanner. refused is nil if the scanner has not decided yet.
 func (s *Service) verdict(sc *scanner, req scanRequest) (refused *bool, err error) {
 	if err := processors.Scanner.Admit(req.Data); err != nil {
 		return nil, err
@@ -88,7 +90,7 @@ func (s *Service) verdict(sc *scanner, req scanRequest) (refused *bool, err erro
 	}
 	var verdict struct{ Refused *bool }
 	if json.Unmarshal(answer, &verdict) != nil || verdict.Refused == nil {
-		return nil, errors.New(`its answer is not empty, {"refused": true} or {"refused": false}`)
+		return nil, errors.New(`scanner response must be empty, {"refused": true} or {"refused": false}`)
 	}
 	return verdict.Refused, nil
 }

@@ -1,5 +1,5 @@
-// Package files transfers file contents between clients and the object store, a folder or an S3
-// bucket. Permissions and upload progress belong to the entities of feature files.
+// Package files transfers file contents between clients and the object store, a directory or an S3
+// bucket. Permissions and upload progress belong to the entities of the files feature.
 //
 //	upload     Begin ▶ Write … ▶ strip metadata ▶ store ▶ Files.Finish  (upload.go, finish.go)
 //	download   Files.Locate ▶ read, rechecking access twice a second    (download.go)
@@ -34,7 +34,7 @@ import (
 	"kith/storage/objects"
 )
 
-// A Node runs calls. host.Host is one.
+// A Node executes calls on entities. host.Host implements it.
 type Node interface {
 	Await(c *entity.Call) (proto.Message, error)
 	Tenant(name string) (entity.Tenant, bool)
@@ -45,11 +45,11 @@ type Deps struct {
 	Registry     *entity.Registry
 	Store        objects.Store
 	Peers        Peers  // may be nil
-	Dir          string // for unfinished uploads
-	KeepFree     uint64 // bytes of its disk that uploads leave to messages
+	Dir          string // directory for unfinished uploads
+	KeepFree     uint64 // disk space reserved for messages, in bytes
 	MaxTransfers int
-	MemoryBytes  int64              // for cleaning
-	Scanners     map[string]Scanner // by the name of their tenant
+	MemoryBytes  int64              // memory limit for media processing
+	Scanners     map[string]Scanner // by tenant name
 	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
 	Log          *slog.Logger
 	Metrics      prometheus.Registerer
@@ -64,20 +64,20 @@ type Service struct {
 	transfers  transfers
 	locks      locks
 	losses     losses
-	deletionMu sync.RWMutex // held by WithoutDeletions, and for reading by each deletion
+	deletionMu sync.RWMutex // write-locked by WithoutDeletions, read-locked by each deletion
 
 	group    *workgroup.Group
-	node     Node // set by Serve, like the next two
+	node     Node // Serve sets node, scanners and link
 	scanners map[entity.Tenant]*scanner
 	link     func(owner entity.Caller, ref string) string
 
-	failure atomic.Pointer[error] // of the last use of the store
+	failure atomic.Pointer[error] // error from the most recent store operation, or nil
 }
 
-// New returns a Service. It does nothing before Serve.
+// New returns a Service, which stays idle until Serve is called.
 func New(deps Deps) (*Service, error) {
 	if err := os.MkdirAll(deps.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("create the folder for uploads: %w", err)
+		return nil, fmt.Errorf("create upload directory: %w", err)
 	}
 	m, err := newMetrics(deps.Metrics)
 	if err != nil {
@@ -89,21 +89,21 @@ func New(deps Deps) (*Service, error) {
 	return s, nil
 }
 
-// Serve begins the work. link returns the address at which a scanner can fetch a file.
+// Serve starts the service. link returns the URL from which a scanner can download a file.
 func (s *Service) Serve(node Node, link func(owner entity.Caller, ref string) string) {
 	s.node, s.link, s.scanners = node, link, map[entity.Tenant]*scanner{}
 	for name, sc := range s.Scanners {
-		t, _ := node.Tenant(name) // Both come from one configuration.
+		t, _ := node.Tenant(name) // The tenant exists, because the node uses the same configuration.
 		s.scanners[t] = &scanner{Scanner: sc, tenant: name, slots: make(chan struct{}, MaxScans)}
 	}
 	s.group.MarkReady()
-	s.group.Go(s.probe) // Until the store answers, or Stop.
+	s.group.Go(s.probe) // Runs until the store responds or Stop is called.
 }
 
 // Stop interrupts all transfers, which clients can resume, and waits for the consumers.
 func (s *Service) Stop() { s.group.Stop(context.Background(), 0) }
 
-// Warning returns an error if the last use of the store has failed.
+// Warning returns an error if the most recent object store operation failed.
 func (s *Service) Warning() error {
 	if err := s.failure.Load(); err != nil {
 		return fmt.Errorf("files cannot be stored or read: %w", *err)
@@ -111,7 +111,7 @@ func (s *Service) Warning() error {
 	return nil
 }
 
-// call runs a method that may be internal.
+// call invokes a public or internal method as who, and waits for the response.
 func call[Resp proto.Message](s *Service, who entity.Caller, req proto.Message) (resp Resp, err error) {
 	c, refused := s.Registry.NewInternalCall(who, req)
 	if refused != nil {
@@ -134,32 +134,30 @@ func (s *Service) uploadPath(name string) string {
 	return filepath.Join(s.Dir, strings.Replace(name, "/", "-", 1))
 }
 
-// recordStoreResult notes the result of a use of the store, and returns what a client may know of it. The log says
-// only when the store begins to fail and when it works again.
+// recordStoreResult records the result of an object store operation, and converts err to an error that is
+// safe for clients. It logs only when the store starts failing or recovers.
 func (s *Service) recordStoreResult(err error) error {
 	switch {
 	case err == nil:
 		if s.failure.Swap(nil) != nil {
-			s.Log.Info("the store of files works again")
+			s.Log.Info("file store recovered")
 		}
 		return nil
 	case s.group.Context().Err() != nil:
-		return errStopping
+		return entity.ErrServerStopping
 	case isFull(err):
 		return s.metrics.problem(diskFull, ErrDiskFull)
 	}
 	if s.failure.Swap(&err) == nil {
-		s.Log.Error("the store of files fails; uploads and deletions wait", "error", err)
+		s.Log.Error("file store failed; uploads and deletions are delayed", "error", err)
 	}
-	return s.metrics.problem(storeDown, entity.Errorf(entity.Overloaded, "files cannot be stored or read just now; try again later"))
+	return s.metrics.problem(storeDown, errFileStorageUnavailable)
 }
 
-var errStopping = entity.Errorf(entity.Overloaded, "the server is stopping; try again")
-
-// probeInterval is how long a warning from the start can outlast its cause.
+// probeInterval is how often a failed startup probe is retried.
 const probeInterval = time.Minute
 
-// probe asks the store for an object that does not exist, so that wrong settings show before the first upload.
+// probe requests a nonexistent object, so that a misconfigured store is reported before the first upload.
 func (s *Service) probe() {
 	for {
 		r, err := s.Store.Open(s.group.Context(), Name(0, strings.Repeat("0", 32)), 0, 1)
@@ -174,9 +172,11 @@ func (s *Service) probe() {
 	}
 }
 
-// DeleteStaleUploads deletes the uploads that are not needed any more, because the store was restored, or the server stopped
-// just after their end. unfinished calls keep with the object of each unfinished upload. Its row is older than its
-// file, so one that the rows do not name after the folder was read is never needed again.
+// DeleteStaleUploads deletes upload files left behind by a restore, or by a crash just after an upload
+// completed. unfinished must call keep with the object name of every unfinished upload.
+//
+// It is safe to run during uploads: a row is created before its file, and the rows are read after the
+// directory is listed.
 func (s *Service) DeleteStaleUploads(unfinished func(keep func(name string)) error) error {
 	all, err := os.ReadDir(s.Dir)
 	if err != nil || len(all) == 0 {
@@ -194,10 +194,10 @@ func (s *Service) DeleteStaleUploads(unfinished func(keep func(name string)) err
 	return err
 }
 
-// uploadFile matches how the names from uploadPath begin.
+// uploadFile matches the prefix of the file names that uploadPath returns.
 var uploadFile = regexp.MustCompile(`^[0-9]+-[0-9a-f]{32}`)
 
-// remove deletes a file, if there is one.
+// remove deletes the file at path if it exists.
 func remove(path string) error {
 	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
 		return err

@@ -15,30 +15,32 @@ import (
 	"kith/storage/keyfile"
 )
 
-// checkpointBytes is how much of a long request a crash can lose. It also bounds what waits for the disk
-// in front of the fsync of a message.
+// checkpointBytes is how often a long upload is synced. It limits both the data lost in a crash and the
+// dirty data that can delay a message's fsync.
 const checkpointBytes = 8 << 20
 
-// An Upload says how far a file has come.
+// Upload is the progress of a resumable upload.
 type Upload struct {
-	Offset, Length uint64    // Offset bytes are durable. If they are all, the file can be sent.
-	Until          time.Time // when it is deleted unless it is complete; zero: it is
+	Offset, Length uint64    // durable and total bytes; equal once the upload is complete
+	Until          time.Time // when the unfinished upload expires; zero once it is complete
 }
 
 // Chunk is the next part of an upload.
 type Chunk struct {
 	Offset uint64
-	// Retry means that the server may have its first bytes already, which it then skips.
+	// Retry allows the chunk to start before the current offset. Bytes that the server already has are
+	// skipped.
 	Retry bool
-	// Body returns its bytes. Reading them must fail when the context ends, and with
-	// os.ErrDeadlineExceeded if they come too slowly.
+	// Body returns a reader for the chunk. Reads must fail when the context is canceled, and must return
+	// os.ErrDeadlineExceeded if data arrives too slowly.
 	Body func(context.Context) io.Reader
-	// Hash, if it is set, must have Sum after the last byte. Otherwise none of them count.
+	// Hash, if set, is computed over the body and must equal Sum. On a mismatch, the whole chunk is
+	// discarded.
 	Hash hash.Hash
 	Sum  []byte
 }
 
-// Begin begins an upload.
+// Begin creates an upload by calling Files.Begin. It returns ErrDiskFull if the disk is low on space.
 func (s *Service) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
 	if err := s.requireDiskSpace(0); err != nil {
 		return nil, err
@@ -48,7 +50,8 @@ func (s *Service) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginF
 	return resp, err
 }
 
-// ObserveBegin counts what was wrong with a call of Files.Begin, which clients can also make themselves.
+// ObserveBegin records problem metrics for a Files.Begin call. It is exported because clients can also
+// call that method directly.
 func (s *Service) ObserveBegin(req *pb.BeginFileRequest, err error) {
 	switch {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
@@ -58,8 +61,8 @@ func (s *Service) ObserveBegin(req *pb.BeginFileRequest, err error) {
 	}
 }
 
-// Resume says where a client has to go on. It ends an earlier request for this upload first, so that the
-// answer stays true.
+// Resume returns the offset at which the client should continue. It first interrupts any earlier request
+// for the upload, so that the offset remains valid.
 func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
 	u, err := s.lockUpload(who, ref)
 	if err != nil {
@@ -69,8 +72,8 @@ func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
 	return u.state(), nil
 }
 
-// Write adds a chunk to an upload, and completes it after its last byte. What has arrived is kept, also if it
-// returns an error.
+// Write appends a chunk to an upload, and completes the upload after its last byte. Unless the chunk has a
+// checksum, bytes received before an error are kept.
 func (s *Service) Write(who entity.Caller, ref string, p Chunk) (Upload, error) {
 	owner, end, err := s.transfers.begin(who)
 	if err != nil {
@@ -84,31 +87,31 @@ func (s *Service) Write(who entity.Caller, ref string, p Chunk) (Upload, error) 
 	defer u.release()
 	switch u.owner = owner; {
 	case p.Offset != u.durable && !p.Retry:
-		err = entity.Errorf(entity.Conflict, "this upload goes on at offset %d", u.durable)
+		err = errUploadOffsetMismatch.With(u.durable)
 	case u.durable < u.row.Length:
 		err = u.write(p)
 	}
 	return u.state(), err
 }
 
-// An upload is one on which a request works.
+// upload is the state of an upload while a request holds its lock.
 type upload struct {
 	*Service
 	who     entity.Caller
 	owner   *userTransfers
 	ref     string
-	name    string // of its object
+	name    string // object name
 	row     *pb.OwnFile
 	durable uint64
 	file    *os.File
-	deleted bool // by refuse
+	deleted bool // set by refuse
 
-	preempted context.Context // ends when another request wants it
+	preempted context.Context // canceled when another request wants the lock
 	release   func()
 }
 
-// lockUpload locks an upload. It reads the row again after that: the deletion of an upload takes the same lock, so
-// nothing is written for one that is gone.
+// lockUpload locks an upload and then rereads its row. Deletion takes the same lock, so nothing can be
+// written to a deleted upload.
 func (s *Service) lockUpload(who entity.Caller, ref string) (*upload, error) {
 	found, err := call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: ref})
 	if err != nil {
@@ -124,7 +127,7 @@ func (s *Service) lockUpload(who entity.Caller, ref string) (*upload, error) {
 	}
 	u.row, u.durable = found.File, found.File.Received
 	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !s.has(u.name, u.durable) && u.adopt() != nil {
-		u.durable = 0 // Backups have no unfinished uploads.
+		u.durable = 0 // The data is gone, as after a restore, so start over.
 	}
 	return u, nil
 }
@@ -140,7 +143,7 @@ func (u *upload) write(p Chunk) (err error) {
 	if err := u.requireDiskSpace(u.row.Length - u.durable); err != nil {
 		return err
 	}
-	if u.durable < u.row.Received { // First, or the new bytes would pass for those that were lost.
+	if u.durable < u.row.Received { // Reset the stored offset first, or new bytes could be mistaken for the lost ones.
 		if _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
 			return err
 		}
@@ -151,8 +154,8 @@ func (u *upload) write(p Chunk) (err error) {
 	if u.file, err = os.OpenFile(u.uploadPath(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return u.recordStoreResult(err)
 	}
-	defer u.file.Close() //nolint:errcheck // What counts was synced.
-	// After a crash the file may have more than what was durable, and that may be anything.
+	defer u.file.Close() //nolint:errcheck // Committed bytes are already synced.
+	// After a crash, any bytes beyond the durable offset may be garbage.
 	if err := u.file.Truncate(int64(u.durable)); err != nil {
 		return u.recordStoreResult(err)
 	}
@@ -173,7 +176,7 @@ func (u *upload) write(p Chunk) (err error) {
 	return err
 }
 
-// receive copies a chunk to the file, and returns the offset after the last byte that it has written.
+// receive copies a chunk to the file and returns the new end offset.
 func (u *upload) receive(p Chunk) (end uint64, err error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
 	defer buffers.Put(buffer)
@@ -187,7 +190,7 @@ func (u *upload) receive(p Chunk) (end uint64, err error) {
 	for end = u.durable; ; {
 		n, ended := fill(body, buffer[:])
 		if uint64(n) > u.row.Length-end {
-			return u.durable, entity.Errorf(entity.TooLarge, "these are more than the %d bytes that were announced", u.row.Length)
+			return u.durable, errUploadLengthExceeded.With(u.row.Length)
 		}
 		if _, err := u.file.WriteAt(buffer[:n], int64(end)); err != nil {
 			return end, u.recordStoreResult(err)
@@ -208,7 +211,7 @@ func (u *upload) receive(p Chunk) (end uint64, err error) {
 	}
 }
 
-// fill is io.ReadFull, but returns the reader's own error.
+// fill is like io.ReadFull, but returns the reader's error unchanged.
 func fill(r io.Reader, b []byte) (n int, err error) {
 	for n < len(b) && err == nil {
 		var more int
@@ -218,24 +221,24 @@ func fill(r io.Reader, b []byte) (n int, err error) {
 	return n, err
 }
 
-// bodyError returns the refusal for the error that has ended a body, or nil if that was its end.
+// bodyError converts an error from reading the request body to a client error. It returns nil for io.EOF.
 func (u *upload) bodyError(err error) error {
 	switch {
 	case err == io.EOF:
 		return nil
 	case u.group.Context().Err() != nil:
-		return errStopping
+		return entity.ErrServerStopping
 	case u.preempted.Err() != nil:
 		return errTakenOver
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return u.metrics.problem(stalled, ErrStalled)
 	default:
-		return entity.Errorf(entity.Invalid, "the body has ended early; ask for the offset and go on from there")
+		return errUploadInterrupted
 	}
 }
 
-// checkpoint makes the bytes before an offset durable, except the last byte of the file: who sends that again
-// makes the server try again to complete the upload.
+// checkpoint syncs the upload and commits its offset up to end. It never commits the final byte, so that a
+// client can retry a failed completion by resending that byte.
 func (u *upload) checkpoint(end uint64) error {
 	if end = min(end, u.row.Length-1); end <= u.durable {
 		return nil

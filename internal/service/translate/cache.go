@@ -12,33 +12,33 @@ import (
 )
 
 const (
-	// cacheTTL is how long a result is used again.
 	cacheTTL = 24 * time.Hour
-	// cacheBytes bounds the results of all tenants: about 80,000 of the usual length.
+	// cacheBytes limits the cache across all tenants, to about 80,000 typical results.
 	cacheBytes = 32 << 20
-	// entryBytes is what an entry takes besides its text.
+	// entryBytes is the memory overhead of an entry, excluding its text.
 	entryBytes = 250
 )
 
-// A result is what another server has made of a message.
+// result is a translation or transcript returned by a provider.
 type result struct {
 	text, from string
 	took       time.Duration
 }
 
-// A cache has results, in memory only. Each is encrypted with a key that is computed from its original, and the key is
-// not kept. So when a message is revoked or edited, expires or goes with its author, nothing can open what was made of
-// it, and no event has to arrive here for that. It is safe for concurrent use.
+// cache is an in-memory cache of results. It is safe for concurrent use.
+//
+// Each result is encrypted with a key that is derived from the original message and not stored. Once the
+// message is edited or deleted, its entry can no longer be decrypted, so the cache needs no invalidation.
 type cache struct {
-	secret entity.Secret // of this process
+	secret entity.Secret // random, per process
 
 	mu      sync.Mutex // guards the fields below
 	entries map[entryID]*entry
-	order   []entryID // the oldest first
+	order   []entryID // oldest first
 	bytes   int
 }
 
-// A key opens an entry, and its hash is the name of the entry.
+// A key decrypts a cache entry, which is stored under the key's hash.
 type (
 	key [sha256.Size]byte
 	// entryID identifies a cache entry without revealing its key.
@@ -54,11 +54,12 @@ type entry struct {
 
 func newCache() *cache {
 	c := &cache{entries: map[entryID]*entry{}}
-	_, _ = rand.Read(c.secret[:]) // It never fails.
+	_, _ = rand.Read(c.secret[:]) // rand.Read never fails.
 	return c
 }
 
-// key returns the key of the result for an original. scope says what else must be the same.
+// key derives a cache key from the original content. Results are shared only within the same tenant and
+// scope.
 func (c *cache) key(t entity.Tenant, original []byte, scope string) key {
 	sum := sha256.Sum256(original)
 	return sha256.Sum256([]byte(c.secret.HashedName(t, "translation", string(sum[:]), scope)))
@@ -67,8 +68,8 @@ func (c *cache) key(t entity.Tenant, original []byte, scope string) key {
 func (k key) name() entryID { return sha256.Sum256(k[:]) }
 
 func (k key) aead() cipher.AEAD {
-	block, _ := aes.NewCipher(k[:])               // The length is right.
-	box, _ := cipher.NewGCMWithRandomNonce(block) // The block is AES.
+	block, _ := aes.NewCipher(k[:])               // Cannot fail for a 32-byte key.
+	box, _ := cipher.NewGCMWithRandomNonce(block) // Cannot fail for an AES block.
 	return box
 }
 
@@ -94,7 +95,7 @@ func (c *cache) put(k key, r result, now time.Time) {
 	c.trim(now)
 }
 
-// trim drops the oldest entries while they are too old or too many.
+// trim evicts the oldest entries until none is expired and the cache fits in cacheBytes.
 func (c *cache) trim(now time.Time) {
 	for len(c.order) > 0 {
 		e := c.entries[c.order[0]]

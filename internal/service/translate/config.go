@@ -13,30 +13,33 @@ import (
 	"kith/internal/llm"
 )
 
-// A Translator is the server that translates for a tenant.
+// Translator configures a tenant's translation provider.
 type Translator struct {
 	// Kind is the protocol: openai, libretranslate or apertium. Default: openai.
 	Kind string `toml:"kind"`
-	// URL is the base of its API. That of openai usually ends in /v1. Default: none; nothing is translated.
+	// URL is the API's base URL, which for openai usually ends in /v1. Default: none; translation is
+	// disabled.
 	URL string `toml:"url"`
-	// Model is the server's name for the model, with openai.
+	// Model is the name of the model. It applies only to openai.
 	Model string `toml:"model"`
-	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Default: none.
+	// KeyFile is the path of a file that contains the API key. It must be readable only by its owner (mode
+	// 0600). Default: none.
 	KeyFile string `toml:"key_file"`
-	// Languages are those that people can choose, such as "es". Default: those that the server names, and with openai
-	// twenty that are widely spoken.
+	// Languages lists the target languages that users can choose, such as "es". Default: the provider's
+	// own list, or 20 widely spoken languages with openai.
 	Languages []string `toml:"languages"`
 	// Timeout limits one translation, which includes loading the model. Default: 5m with openai, otherwise 30s; at most 10m.
 	Timeout time.Duration `toml:"timeout"`
 }
 
-// A Transcriber is the server that writes down voice messages for a tenant. It speaks the OpenAI API.
+// Transcriber configures a tenant's speech-to-text provider, which must implement the OpenAI API.
 type Transcriber struct {
-	// URL is the base of its API, which usually ends in /v1. Default: none; nothing is transcribed.
+	// URL is the API's base URL, which usually ends in /v1. Default: none; transcription is disabled.
 	URL string `toml:"url"`
-	// Model is the server's name for the model, such as "whisper-1".
+	// Model is the name of the model, such as "whisper-1".
 	Model string `toml:"model"`
-	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Default: none.
+	// KeyFile is the path of a file that contains the API key. It must be readable only by its owner (mode
+	// 0600). Default: none.
 	KeyFile string `toml:"key_file"`
 	// Timeout limits one transcription, which includes loading the model. Default: 5m; at most 10m.
 	Timeout time.Duration `toml:"timeout"`
@@ -55,7 +58,7 @@ const (
 	// maxTime limits the configured timeouts, and maxReviewTime the moderation of a translation. The web
 	// client's requestTimeout must exceed their sum.
 	maxTime, maxReviewTime = 10 * time.Minute, 2 * time.Minute
-	// maxLanguages bounds a list of languages. The largest models know about 200.
+	// maxLanguages limits the list of target languages. The largest models support about 200.
 	maxLanguages = 256
 )
 
@@ -67,7 +70,7 @@ func isLanguage(code string) bool {
 	return err == nil && languageCode.MatchString(code)
 }
 
-// Validate reports everything that is wrong, one line each. Each line begins with a setting.
+// Validate reports all invalid settings, one per line. Each line starts with the key.
 func (t Translator) Validate() error {
 	if t.Kind+t.URL+t.Model+t.KeyFile == "" && len(t.Languages) == 0 && t.Timeout == 0 {
 		return nil
@@ -83,13 +86,13 @@ func (t Translator) Validate() error {
 	}
 	for i, code := range t.Languages {
 		if !isLanguage(code) || i == maxLanguages {
-			errs = append(errs, fmt.Errorf(`languages has %q; it must have at most %d codes such as "es" or "zh-Hant"`, code, maxLanguages))
+			errs = append(errs, fmt.Errorf(`languages contains %q; it must list at most %d codes such as "es" or "zh-Hant"`, code, maxLanguages))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// Validate reports everything that is wrong, one line each. Each line begins with a setting.
+// Validate reports all invalid settings, one per line. Each line starts with the key.
 func (t Transcriber) Validate() error {
 	if t == (Transcriber{}) {
 		return nil
@@ -119,14 +122,15 @@ func (t Transcriber) endpoint() llm.Endpoint {
 	return llm.Endpoint{URL: t.URL, Model: t.Model, KeyFile: t.KeyFile}
 }
 
-// A Tenant has the settings of one tenant.
+// Tenant holds one tenant's translation and transcription settings.
 type Tenant struct {
 	Name        string
 	Translator  Translator
 	Transcriber Transcriber
 }
 
-// CheckFiles reads the files with keys. An error begins with a section.
+// CheckFiles verifies that the API key files can be read. The error message starts with the configuration
+// section.
 func (t Tenant) CheckFiles() error {
 	_, err := t.open()
 	return err

@@ -37,13 +37,13 @@ import (
 )
 
 const (
-	// maxTranslating and maxTranscribing bound the requests to one tenant's servers at a time.
+	// maxTranslating and maxTranscribing limit concurrent requests to one tenant's providers.
 	maxTranslating, maxTranscribing = 16, 4
-	// maxOwn bounds the requests of one person at a time, so that nobody takes all turns.
+	// maxOwn limits one user's concurrent requests, so that no user can occupy every slot.
 	maxOwn = 3
-	// maxVisits bounds those of a tenant, with the ones that wait. Each holds one of http.max_conns.
+	// maxVisits limits a tenant's running and queued requests. Each counts toward http.max_conns.
 	maxVisits = 128
-	// slotTimeout bounds the wait for a turn, and callTimeout that for an entity.
+	// slotTimeout limits the wait for a provider slot, and callTimeout limits a call to an entity.
 	slotTimeout, callTimeout = 10 * time.Second, 10 * time.Second
 )
 
@@ -61,17 +61,17 @@ type Deps struct {
 // Service implements the Translations methods. It is safe for concurrent use.
 type Service struct {
 	Deps
-	tenants map[entity.Tenant]*tenant // does not change
+	tenants map[entity.Tenant]*tenant // read-only after New
 	cache   *cache
-	flights sync.Map // the translations in progress: a *flight by the name of its entry
+	flights sync.Map // translations in progress, from entryID to *flight
 	ctx     context.Context
 	stop    context.CancelFunc
 }
 
 type tenant struct {
 	Tenant
-	translator                translator  // nil: there is none
-	transcriber               *llm.Client // nil: there is none
+	translator                translator  // nil if not configured
+	transcriber               *llm.Client // nil if not configured
 	translating, transcribing provider
 	languages                 languageCache
 
@@ -88,7 +88,7 @@ type provider struct {
 	down    atomic.Bool
 }
 
-// New reads the keys of the tenants. It makes no request.
+// New returns a Service after loading the tenants' API keys. It does not contact the providers.
 func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Service, error) {
 	d := &Service{Deps: deps, tenants: map[entity.Tenant]*tenant{}, cache: newCache()}
 	for number, t := range tenants {
@@ -105,8 +105,8 @@ func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Service, error) {
 func (t Tenant) open() (_ *tenant, err error) {
 	opened := &tenant{
 		Tenant: t, requests: map[uint64]int{},
-		translating:  provider{name: "the translator", timeout: t.Translator.timeout(), slots: make(chan struct{}, maxTranslating)},
-		transcribing: provider{name: "the transcriber", timeout: cmp.Or(t.Transcriber.Timeout, modelTimeout), slots: make(chan struct{}, maxTranscribing)},
+		translating:  provider{name: "translation", timeout: t.Translator.timeout(), slots: make(chan struct{}, maxTranslating)},
+		transcribing: provider{name: "transcription", timeout: cmp.Or(t.Transcriber.Timeout, modelTimeout), slots: make(chan struct{}, maxTranscribing)},
 	}
 	if t.Translator.URL != "" {
 		if opened.translator, err = t.Translator.open(); err != nil {
@@ -121,7 +121,7 @@ func (t Tenant) open() (_ *tenant, err error) {
 	return opened, nil
 }
 
-// Stop ends the requests in progress.
+// Stop cancels the requests in progress and closes the provider clients.
 func (s *Service) Stop() {
 	s.stop()
 	for _, t := range s.tenants {
@@ -139,10 +139,10 @@ type request struct {
 	*Service
 	*tenant
 	caller  entity.Caller
-	allowed func() error // fails once the device was signed out, or the key revoked
+	allowed func() error // returns an error once the device is signed out or the key is revoked
 	place   *pb.OriginalRequest
 	voice   bool
-	strict  bool // they are a minor
+	strict  bool // whether the caller is a minor
 }
 
 // Answer implements httpapi.Handler.
@@ -152,10 +152,10 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		return v.offer(req), nil
 	}
 	if !from.MayRead {
-		return nil, entity.Errorf(entity.Denied, "this shows a message, so it also needs a key with the scope read")
+		return nil, errTranslationReadScopeRequired
 	}
 	if !v.count(1) {
-		return nil, entity.Errorf(entity.Exhausted, "too much is being translated at once; try again in a moment")
+		return nil, errTooManyConcurrentTranslations
 	}
 	defer v.count(-1)
 	switch req := req.(type) {
@@ -166,7 +166,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 		v.place, v.voice = &pb.OriginalRequest{ConversationId: req.ConversationId, Seq: req.Seq}, true
 		return v.transcribe()
 	}
-	return nil, fmt.Errorf("nothing answers a %T", req)
+	return nil, fmt.Errorf("unexpected request type %T", req)
 }
 
 func (v *request) offer(req *pb.TranslationCapabilitiesRequest) *pb.TranslationCapabilitiesResponse {
@@ -176,7 +176,7 @@ func (v *request) offer(req *pb.TranslationCapabilitiesRequest) *pb.TranslationC
 		switch p.Id {
 		case processors.TranslatorID:
 			resp.Translator = p
-			resp.Languages, _ = v.targets() // The log has the error.
+			resp.Languages, _ = v.targets() // The error is already logged.
 		case processors.TranscriberID:
 			resp.Transcriber = p
 		}
@@ -184,7 +184,8 @@ func (v *request) offer(req *pb.TranslationCapabilitiesRequest) *pb.TranslationC
 	return resp
 }
 
-// count counts a request that begins or ends, unless there would be too many.
+// count adds change to the user's and the tenant's active requests. It returns false, and changes nothing,
+// if that would exceed a limit.
 func (v *request) count(change int) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -198,7 +199,7 @@ func (v *request) count(change int) bool {
 	return true
 }
 
-// read returns the message, if the caller may have it sent away now.
+// read returns the original message, or an error if the caller may not send it to a provider.
 func (v *request) read() (*pb.OriginalResponse, error) {
 	if err := v.allowed(); err != nil {
 		return nil, err
@@ -211,22 +212,20 @@ func (v *request) read() (*pb.OriginalResponse, error) {
 	return call[*pb.OriginalResponse](v, v.place)
 }
 
-// recheck returns an error unless read would return the same as before.
+// recheck returns an error if the caller has lost access or the message has changed.
 func (v *request) recheck(was *pb.OriginalResponse) error {
 	is, err := v.read()
 	if err == nil && !proto.Equal(is, was) {
-		return entity.Errorf(entity.Conflict, "the message was edited meanwhile; ask again")
+		return errMessageEditedDuringTranslation
 	}
 	return err
 }
 
-// errForbidden is not Denied, because it is about one message, like the refusal of a translator.
-var errForbidden = entity.Errorf(entity.Invalid, "the rules of this server do not let a machine pass on this text")
-
-// forbids reports whether the tenant's rules keep a text from leaving, or from being shown. It sends nothing anywhere.
+// forbids reports whether the tenant's local moderation rules block text. It makes no network requests.
 func (v *request) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
 
-// scope returns what makes a result that of this message, and with own that of this reader.
+// scope returns the cache scope for this message and language. If own is true, the scope is private to the
+// caller.
 func (v *request) scope(language string, own bool) string {
 	var reader uint64
 	if own {
@@ -235,21 +234,22 @@ func (v *request) scope(language string, own bool) string {
 	return fmt.Sprintln(v.place.ConversationId, v.place.Seq, language, reader)
 }
 
-// spend takes an amount from the caller's quota.
+// spend charges amount to the caller's quota.
 func (v *request) spend(amount int) error {
 	_, err := call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount)})
 	return err
 }
 
-// withQuota spends an amount, and gives it back if the other server is out of order. An answer that is endless or late, or
-// that refuses this message, has cost the operator something, and a sender can provoke it.
+// withQuota charges amount, runs do, and refunds the charge on a refundableError such as a provider
+// outage. Timeouts, oversized responses and rejections are not refunded, because they cost the operator
+// money and a sender can provoke them.
 func (v *request) withQuota(amount int, do func() error) error {
 	if err := v.spend(amount); err != nil {
 		return err
 	}
 	err := do()
 	if _, free := errors.AsType[refundableError](err); free {
-		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount), Back: true}) // At worst it stays spent.
+		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount), Back: true}) // The refund is best effort.
 	}
 	return err
 }
@@ -259,7 +259,8 @@ type refundableError struct{ error }
 
 func (e refundableError) Unwrap() error { return e.error }
 
-// acquireSlot waits until another server can take a request.
+// acquireSlot waits up to slotTimeout for a free slot at provider o. The caller must call end to release
+// it.
 func (v *request) acquireSlot(o *provider) (end func(), err error) {
 	select {
 	case o.slots <- struct{}{}:
@@ -267,42 +268,43 @@ func (v *request) acquireSlot(o *provider) (end func(), err error) {
 	case <-time.After(slotTimeout):
 	case <-v.ctx.Done():
 	}
-	return nil, refundableError{entity.Errorf(entity.Overloaded, "%s is busy; try again in a moment", o.name)}
+	return nil, refundableError{errTranslationServiceBusy.With(o.name)}
 }
 
-// callProvider calls another server. People are told only that it has failed, and the log says how, once.
+// callProvider runs do with the provider's timeout. Users get only a generic error; the cause is logged
+// once per outage.
 func (v *request) callProvider(o *provider, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, llm.ErrTooLong)
 	defer cancel()
 	err := do(ctx)
-	useless := entity.Errorf(entity.Invalid, "%s has made nothing useful of this message", o.name)
 	if errors.Is(err, llm.ErrTooLarge) {
-		return useless
+		return errTranslationFailed.With(o.name)
 	}
 	if _, ours := errors.AsType[*entity.Error](err); ours || err == nil {
 		o.down.Store(false)
 		return err
 	}
 	if !o.down.Swap(true) && v.ctx.Err() == nil {
-		v.Log.Warn("a server for translations or transcripts fails", "tenant", v.Name, "server", o.name, "error", err)
+		v.Log.Warn("translation or transcription provider failed", "tenant", v.Name, "server", o.name, "error", err)
 	}
-	failed := entity.Errorf(entity.Overloaded, "%s does not answer; try again later", o.name)
+	failed := errTranslationServiceUnavailable.With(o.name)
 	switch f, ok := errors.AsType[*llm.ProviderError](err); {
 	case !ok || f.Status == http.StatusOK:
 		return failed
 	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
-		return useless // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
+		return errTranslationFailed.With(o.name) // Not an outage: one message that trips a filter must not stop a whole chat's translation.
 	}
 	return refundableError{failed}
 }
 
 func call[Resp proto.Message](v *request, req proto.Message) (Resp, error) {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), callTimeout, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), callTimeout, entity.ErrServerOverloaded)
 	defer cancel()
 	return invoke.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
 }
 
-// stripControls returns a text without what could steer a terminal or turn the text around it.
+// stripControls removes control characters other than newline and tab, so that text cannot contain
+// terminal escapes or reorder the surrounding text.
 func stripControls(text string) string {
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		if (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) && !slices.Contains([]rune("\n\t"), r) {

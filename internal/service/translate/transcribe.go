@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"kith/actors/conversation"
-	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
@@ -15,37 +14,36 @@ import (
 )
 
 const (
-	// maxVoice bounds a recording. A recorder that stops then writes up to overrun more.
+	// maxVoice limits the length of a recording. overrun allows for recorders that stop slightly late.
 	maxVoice, overrun = 5 * time.Minute, time.Second
-	// maxVoiceBytes bounds its file, which is in memory a few times: five minutes at 256 kbit/s.
+	// maxVoiceBytes limits a recording's size, because several copies are held in memory. It allows 5
+	// minutes at 256 kbit/s.
 	maxVoiceBytes = 10 << 20
-	// minSeconds is what each request costs that has its file fetched, whatever comes of it.
+	// minSeconds is the minimum quota charge for a request that loads a recording, even if it then fails.
 	minSeconds = 10
-	// maxTranscriptBytes is four times what the fastest speaker says in five minutes.
+	// maxTranscriptBytes is four times the size of a transcript of 5 minutes of very fast speech.
 	maxTranscriptBytes = 64 << 10
 )
 
-// A recording is all that a transcriber gets.
+// recording is all the data that a transcriber receives.
 type recording struct {
 	Sound media.Speech `json:"sound"`
 }
 
-var errTooLong = entity.Errorf(entity.TooLarge, "a voice message of more than five minutes or 10 MB cannot be transcribed")
-
 func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	if v.transcriber == nil {
-		return nil, entity.Errorf(entity.Unsupported, "this server does not transcribe")
+		return nil, errTranscriptionNotConfigured
 	}
 	original, err := v.read()
 	switch {
 	case err != nil:
 		return nil, err
 	case !conversation.IsFile(original.Voice):
-		return nil, entity.Errorf(entity.Invalid, "this is not a voice message whose sound is on this server")
+		return nil, errNotTranscribable
 	case time.Duration(original.DurationMs)*time.Millisecond > maxVoice+overrun:
 		return nil, errTooLong
 	}
-	end, err := v.acquireSlot(&v.transcribing) // First, because the turns also bound the memory.
+	end, err := v.acquireSlot(&v.transcribing) // Acquire before loading the file, so that the slots also limit memory.
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +80,7 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	return &pb.TranscribeResponse{Text: r.text}, nil
 }
 
-// loadRecording fetches the sound as the caller would, and takes its tags away.
+// loadRecording downloads a recording with the caller's permissions and strips its metadata.
 func (v *request) loadRecording(ref string) (none media.Speech, err error) {
 	f, err := v.Files.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Original)
 	if err != nil {
@@ -103,7 +101,7 @@ func (v *request) loadRecording(ref string) (none media.Speech, err error) {
 	sound, err := media.SpeechOf(file)
 	switch {
 	case err != nil:
-		return none, entity.Errorf(entity.Invalid, "this cannot be transcribed: %v", err)
+		return none, errUnsupportedVoiceFormat.With(err)
 	case sound.Length > maxVoice+overrun:
 		return none, errTooLong
 	}

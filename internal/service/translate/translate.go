@@ -17,16 +17,17 @@ import (
 )
 
 const (
-	// maxChars bounds a text: the longest post. The smallest quota has room for one.
+	// maxChars limits the text to translate. It covers the longest post, and fits in the smallest quota.
 	maxChars = 5000
-	// minChars is what a shorter text costs, because each request costs the operator something.
+	// minChars is the minimum quota charge, because every request has a fixed cost.
 	minChars = 50
-	// A translation may have growth times the bytes of its original, and spareBytes more. English becomes three times
-	// as large in Hindi.
+	// A translation is limited to growth times the original's size, plus spareBytes. For comparison,
+	// English text triples in bytes when translated to Hindi.
 	growth, spareBytes = 6, 256
-	// languagesTTL is how long a translator's list of languages is used, and listRest how long it is not asked after a failure.
+	// languagesTTL is how long a provider's language list is cached. listRest is the retry delay after a
+	// failed fetch.
 	languagesTTL, listRest = 10 * time.Minute, 5 * time.Second
-	// listTime bounds the wait for that list.
+	// listTime is the timeout for fetching the language list.
 	listTime = 5 * time.Second
 )
 
@@ -38,7 +39,8 @@ type translationInput struct {
 
 func (i translationInput) maxResultBytes() int { return growth*len(i.Text) + spareBytes }
 
-// A translator speaks one protocol. An *entity.Error is for the person; no other has anything that the server has sent.
+// translator is a client for one provider protocol. An *entity.Error that it returns is shown to the user.
+// Its other errors must not contain any of the provider's response.
 type translator interface {
 	targets(ctx context.Context) ([]string, error)
 	translate(ctx context.Context, q translationInput) (result, error)
@@ -60,7 +62,7 @@ func (t Translator) open() (translator, error) {
 
 func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	if v.translator == nil {
-		return nil, entity.Errorf(entity.Unsupported, "this server does not translate")
+		return nil, errTranslationNotConfigured
 	}
 	original, err := v.read()
 	if err != nil {
@@ -72,9 +74,9 @@ func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	case err != nil:
 		return nil, err
 	case !slices.Contains(targets, language):
-		return nil, entity.Errorf(entity.Invalid, "language must be one of those that Translations.Capabilities returns")
+		return nil, entity.ErrFieldInvalid.With("language", "must be one of the languages that Translations.Capabilities returns")
 	case chars > maxChars:
-		return nil, entity.Errorf(entity.TooLarge, "a text of more than %d characters cannot be translated", maxChars)
+		return nil, errTextTooLongToTranslate.With(maxChars)
 	case !strings.ContainsFunc(original.Text, unicode.IsLetter):
 		return &pb.TranslateResponse{}, nil
 	case v.forbids(original.Text):
@@ -101,8 +103,9 @@ func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	return &pb.TranslateResponse{Text: r.text, From: r.from}, nil
 }
 
-// review fails unless a translation may be shown. A message can talk a model into writing anything, so what that has written
-// passes the remote reviewers, too. Other translators only translate, and their texts go nowhere else.
+// review returns an error if moderation blocks a translation. Output from a language model also goes to
+// the remote reviewers, because prompt injection can make a model write anything. Output from other
+// translators is checked only locally.
 func (v *request) review(original *pb.OriginalResponse, text string) error {
 	if _, generated := v.translator.(model); !generated {
 		if v.forbids(text) {
@@ -121,23 +124,25 @@ func (v *request) review(original *pb.OriginalResponse, text string) error {
 	case verdict.Blocked:
 		return errForbidden
 	case err != nil && !ours:
-		return entity.Errorf(entity.Overloaded, "%s does not answer; try again later", "the reviewer")
+		return errTranslationServiceUnavailable.With("moderation")
 	}
 	return err
 }
 
-// A flight is a translation for which readers wait. Its result is there when done is closed.
+// flight is a translation in progress that several readers can wait for. result and err are valid once
+// done is closed.
 type flight struct {
 	done chan struct{}
 	result
 	err error
 }
 
-// sharedTranslation returns the translation that all readers of a message get. It takes each of them as long as it took the first, or
-// an author could tell that their message has been read. The same text in another message is translated again: otherwise
-// anybody could write a guess to themselves, and learn from the result whether somebody else has said it.
-//
-// Everybody waits for a turn, for the same reason, but only the first keeps it.
+// sharedTranslation translates a message once for all of its readers, and guards against two side
+// channels:
+//   - Every reader queues for a slot and then waits as long as the first request took. A fast cache hit
+//     would tell the author that the message has been read.
+//   - Results are cached per message, not per text. Otherwise a user could translate a guessed text to
+//     learn whether anyone else has sent it.
 func (v *request) sharedTranslation(original *pb.OriginalResponse, language string) (result, error) {
 	end, err := v.acquireSlot(&v.translating)
 	if err != nil {
@@ -163,7 +168,7 @@ func (v *request) sharedTranslation(original *pb.OriginalResponse, language stri
 	return f.result, f.err
 }
 
-// runFlight gives a flight its result, from the cache or from the translator.
+// runFlight completes f from the cache or by calling the translator.
 func (v *request) runFlight(f *flight, k key, q translationInput, began time.Time) {
 	defer close(f.done)
 	defer v.flights.Delete(k.name())
@@ -171,7 +176,7 @@ func (v *request) runFlight(f *flight, k key, q translationInput, began time.Tim
 	if f.result, known = v.cache.get(k, began); known {
 		return
 	}
-	f.err = errors.New("the translation has broken off") // It stays after a panic.
+	f.err = errors.New("translation aborted") // Waiters get this error if the call panics.
 	f.result, f.err = v.callTranslator(q)
 	if f.took = v.Steady().Sub(began); f.err == nil {
 		v.cache.put(k, f.result, v.Steady())
@@ -199,13 +204,13 @@ func (v *request) callTranslator(q translationInput) (r result, err error) {
 
 // languageCache caches the languages that a translator supports.
 type languageCache struct {
-	sync.Mutex // guards the fields below, also while the translator is asked
+	sync.Mutex // guards the fields below, and is held during a refresh
 	codes      []string
 	err        error
 	until      time.Time
 }
 
-// targets returns the languages that people can choose. An old list is used while there is no new one.
+// targets returns the available target languages. If a refresh fails, it returns the stale list.
 func (v *request) targets() ([]string, error) {
 	if len(v.Translator.Languages) > 0 {
 		return v.Translator.Languages, nil

@@ -1,0 +1,53 @@
+package files
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errViewOnceInEdit = entity.DefineError(entity.Invalid, "view_once_in_edit",
+		"you cannot add a view-once photo by editing a message; send a new message")
+	errFileStorageFull = entity.DefineError(entity.TooLarge, "file_storage_full",
+		"this server has run out of space for files; contact its administrator")
+	// errFileNotFound is the same for missing and inaccessible files, so that callers cannot probe
+	// which files exist.
+	errFileNotFound = entity.DefineError(entity.NotFound, "file_not_found",
+		"the file does not exist, or you cannot view it")
+	errFileDeleted = entity.DefineError(entity.Expired, "file_deleted",
+		"this file was deleted")
+	errUploadIncomplete = entity.DefineError(entity.Conflict, "upload_incomplete",
+		"this file has not finished uploading")
+	errFileScanPending = entity.DefineError(entity.Conflict, "file_scan_pending",
+		"this file is being scanned; try again in a moment")
+	errFileIsProfilePhoto = entity.DefineError(entity.Conflict, "file_is_profile_photo",
+		"this file is your profile photo; change the photo before deleting it")
+	errUploadNotFound = entity.DefineError(entity.NotFound, "upload_not_found",
+		"the uploaded file was not found; upload it again")
+	errProfilePhotoNotImage = entity.DefineError(entity.Invalid, "profile_photo_not_image",
+		"a profile photo must be an image")
+	errUploadsDisabled = entity.DefineError(entity.Denied, "uploads_disabled",
+		"file uploads are turned off on this server")
+	errFileEmpty = entity.DefineError(entity.Invalid, "file_empty",
+		"the file is empty")
+	errFileTooLarge = entity.DefineError(entity.TooLarge, "file_too_large",
+		"the file is too large; the limit is {limit_mib} MiB")
+	errFileQuotaExceeded = entity.DefineError(entity.TooLarge, "file_quota_exceeded",
+		"this file would exceed your {limit_mib} MiB of storage; delete some files first")
+	errTooManyUploads = entity.DefineError(entity.TooLarge, "too_many_uploads",
+		"you can have at most {limit} unfinished uploads; finish or cancel some first")
+	errUploadContentMismatch = entity.DefineError(entity.Invalid, "upload_content_mismatch",
+		"the file changed during the upload; upload it again")
+	errUploadAlreadyComplete = entity.DefineError(entity.Conflict, "upload_already_complete",
+		"this upload is already complete")
+	errFileRejected = entity.DefineError(entity.Denied, "file_rejected",
+		"this file was blocked by the server's file scanner")
+	errViewOnceNotAllowed = entity.DefineError(entity.Denied, "view_once_not_allowed",
+		"view-once photos can be sent only in direct chats and small groups")
+	errNotViewOnce = entity.DefineError(entity.Invalid, "not_view_once",
+		"message {seq} is not a view-once photo")
+	errNotViewOnceRecipient = entity.DefineError(entity.Expired, "not_view_once_recipient",
+		"only the original recipients can open this view-once photo")
+	errViewOnceNotOpened = entity.DefineError(entity.Denied, "view_once_not_opened",
+		"call Files.Open before downloading a view-once photo")
+	errViewOnceExpired = entity.DefineError(entity.Expired, "view_once_expired",
+		"this view-once photo was already opened or has expired")
+)
