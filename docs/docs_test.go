@@ -82,7 +82,7 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 			}
 			outcome, _, _ = strings.Cut(outcome, "\ntimer ")
 			for line := range strings.SplitSeq(outcome, "\n") {
-				kind, listed := lists(methods[words[1]], file, line)
+				kind, listed := lists(methods[words[1]], line)
 				if checked[kind]++; !listed && !(held && kind == "later") {
 					t.Errorf("%s: the reference of %s lacks %q; run make generate", file, words[1], line)
 				}
@@ -98,17 +98,14 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 var (
 	placeholder = regexp.MustCompile(`…|\\\{\w+\\\}`)
 	// common matches what the kernel refuses for any method, before its handler runs.
-	common = regexp.MustCompile(`request_id (was used for|must be at most)|needs a request_id: what|must be a number from 1 to 2|is not a \w+ id$|header Kith-User`)
+	common = regexp.MustCompile(`request_id_reused|request_id (is required|must be at most)|must be a number from 1 to 2|invalid_user_id|is not a valid \w+ id$|Kith-User header`)
 )
 
 // lists reports whether the reference of a method has a line of a script's outcome.
-func lists(m *method, file, line string) (kind string, listed bool) {
+func lists(m *method, line string) (kind string, listed bool) {
 	words := strings.Fields(line)
 	if refusal, ok := strings.CutPrefix(line, "refused "); ok && !common.MatchString(line) {
 		return "refusal", slices.ContainsFunc(m.Refusals, func(r string) bool {
-			if strings.HasSuffix(r, ": …") && filepath.Base(file) != "webhooks.txt" {
-				return false // It is for the reasons that an app's own server gives, and would match everything.
-			}
 			return must(regexp.MatchString("^"+placeholder.ReplaceAllString(regexp.QuoteMeta(r), ".*")+"$", refusal))
 		})
 	}
@@ -123,15 +120,15 @@ func lists(m *method, file, line string) (kind string, listed bool) {
 
 func TestReference_ListsOnlyOwnEffects(t *testing.T) {
 	s := example("baba")
-	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`PollVoted`", "!revoke_window")
-	says(t, s, "/docs/SignIn.Refresh.md", "there is no valid refresh token", "!AccountErased", "!passkey")
+	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "you can edit only your own messages", "!`PollVoted`", "!revoke_window")
+	says(t, s, "/docs/SignIn.Refresh.md", "your session is no longer valid", "!AccountErased", "!passkey")
 }
 
 func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
-	says(t, s, "/docs/Tribes.Create.md", "looks like this one", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
+	says(t, s, "/docs/Tribes.Create.md", "the same or a similar name", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
 	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
-	says(t, s, "/docs/Meetups.Create.md", "this time has passed", "`MessageSent`", "!AnswerPending", "!a poster")
+	says(t, s, "/docs/Meetups.Create.md", "this time is in the past", "`MessageSent`", "!AnswerPending", "!a poster")
 	says(t, s, "/docs/Rooms.Send.md", "!AnswerEnded")
 	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerPending`")
 }
@@ -139,7 +136,7 @@ func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 	s := example("dev")
 	says(t, s, "/docs/Todos.Add.md", "Puts something", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
-	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "a text must not be empty")
+	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "the message cannot be empty")
 	says(t, s, openAPIPath, "/v1/Todos.Add", "ExampleTodosTodoAddedEvent")
 	s.Registry = must(entity.New(feature.All...))
 	says(t, s, "/docs/Messages.Send.md", "!todo")

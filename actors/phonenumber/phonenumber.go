@@ -1,4 +1,4 @@
-// Package phonenumber normalises phone numbers and numeric codes as people type or paste them.
+// Package phonenumber normalizes phone numbers and numeric codes as people type or paste them.
 // Sign-in, contacts, profiles and token claims all use it, so every spelling of a number has the
 // same hash. The numbering plans come from libphonenumber.
 package phonenumber
@@ -22,7 +22,7 @@ const MinDigits, MaxDigits = 7, 15
 // country. It does not check that the range is assigned, because new ranges open between releases.
 func Parse(text string) (digits uint64, ok bool) { return ParseIn(text, 0) }
 
-// ParseIn is like [Parse], but also accepts a number as it is dialled in the country with
+// ParseIn is like [Parse], but also accepts a number as it is dialed in the country with
 // callingCode, such as "020 7946 0123" or "00 49 30 23125101" for 44.
 func ParseIn(text string, callingCode uint32) (digits uint64, ok bool) {
 	text = Compact(text)
@@ -53,7 +53,7 @@ func IsCallingCode(code uint32) bool {
 	return phonenumbers.GetRegionCodeForCountryCode(int(code)) != phonenumbers.UNKNOWN_REGION
 }
 
-// IsDigits reports whether text has only ASCII digits.
+// IsDigits reports whether text contains only ASCII digits.
 func IsDigits(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // separators group digits, as spaces and dashes do. Japanese input methods produce the last three

@@ -13,7 +13,7 @@ func TestErase_AsksForConfirmation(t *testing.T) {
 	for _, c := range []struct{ typed, user, want string }{
 		{"bob\n", "ann", "user ID does not match"},
 		{"", "ann", "user ID does not match"},
-		{"nobody\n", "nobody", "there is no such user"},
+		{"nobody\n", "nobody", "the account was not found"},
 		{"ann\n", "ann", ""},
 		{"ann\n", "ann", ""}, // Twice.
 	} {

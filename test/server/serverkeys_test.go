@@ -16,7 +16,7 @@ func TestServerKeys_ManageUsers(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith", "tenants.demo.policy.create_users=false")
 	key := s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
 	app, asDan := bearer(key), bearer(key, "dan")
-	s.Post(t, "Profiles.Change", `{"first_name":"Dan"}`, asDan...).Want(t, 404, "no user dan")
+	s.Post(t, "Profiles.Change", `{"first_name":"Dan"}`, asDan...).Want(t, 404, "user dan was not found")
 	s.Post(t, "Users.Create", `{"user_id":"dan"}`, app...).Want(t, 200, "created")
 	s.Post(t, "Profiles.Change", `{"first_name":"Dan"}`, asDan...).Want(t, 200, "")
 	s.Post(t, "Credentials.Add", `{"verified":"dan@example.org"}`, asDan...).Want(t, 200, "")

@@ -155,7 +155,7 @@ withAccounts(
     await first.looksAt('Sign in or create');
     await first.enters({ 'Email or username': address });
     await first.enters({ '6-digit code': '12345' });
-    await first.looksAt('This code is not right');
+    await first.looksAt('The code is incorrect');
     await first.enters({ '6-digit code': await first.mail.code(address) });
     await first.looksAt('Enter your name');
     await first.namesHerself();
@@ -208,7 +208,7 @@ withAccounts(
     await second.done();
     await second.looksAt('Removed');
     await first.press('Use a passkey');
-    await first.sees('This passkey does not work here');
+    await first.sees('This passkey could not be verified');
   },
 );
 

@@ -20,7 +20,7 @@ browserTest('a new name is there for others at once, and a refused one says why'
   await sets(bob, 'Last name', 'Marley');
   await ann.row('Bob Marley').waitFor();
   await sets(bob, 'First name', '');
-  await bob.page.getByRole('alert').getByText('a profile needs a first name').waitFor();
+  await bob.page.getByRole('alert').getByText('enter your first name').waitFor();
   await ann.row('Bob Marley').waitFor();
 });
 

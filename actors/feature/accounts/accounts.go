@@ -21,7 +21,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of accounts.
+// Feature registers the Accounts service and its hooks.
 var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(export),
 	entity.Query(getExport),
@@ -61,11 +61,12 @@ const day = 24 * time.Hour
 
 var (
 	deleteDelay = policy.NewDuration("account_delete_delay", 0, policy.Setting[time.Duration]{Min: 0, Max: 90 * day,
-		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
+		About: "is the grace period in which a user can cancel the deletion of their account. The account is locked meanwhile. Zero erases it " +
+			"immediately. Some laws and app stores expect a grace period; 15 days is common.",
 		Check: checkDeleteDelay})
 	erasedIDTTL = policy.NewDuration("erased_user_id_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
-		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
-			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
+		About: "is how long an erased user's ID cannot be reused, so that anything still addressed to that user is dropped. The ID's next " +
+			"owner inherits no relationships, except that blocks remain in effect."})
 )
 
 func checkDeleteDelay(p *policy.Policy, delay time.Duration) error {
@@ -80,7 +81,7 @@ func remove(tx *entity.Tx, req *pb.DeleteAccountRequest) (*pb.DeleteAccountRespo
 		return nil, err
 	}
 	if req.UserId != tx.Caller().User {
-		return nil, entity.Errorf(entity.Invalid, "repeat your own user id in user_id to confirm that your account is to be deleted")
+		return nil, entity.ErrFieldInvalid.With("user_id", "must be your own user ID, to confirm that you want to delete your account")
 	}
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func remove(tx *entity.Tx, req *pb.DeleteAccountRequest) (*pb.DeleteAccountRespo
 	return &pb.DeleteAccountResponse{ErasedAt: scheduleErasure(tx)}, nil
 }
 
-// scheduleErasure erases the user, or does it when the delay is over. It returns when that is; 0: now.
+// scheduleErasure schedules the user's erasure and returns its time in Unix milliseconds. If no delay is
+// configured, it starts the erasure immediately and returns 0.
 func scheduleErasure(tx *entity.Tx) int64 {
 	account := user.Accounts.Edit(tx)
 	delay := deleteDelay.Of(tx)
@@ -105,7 +107,8 @@ func scheduleErasure(tx *entity.Tx) int64 {
 	return account.LeavesAt
 }
 
-// deferErasure sets the timer of an account that is leaving, and reports whether its time has not come yet.
+// deferErasure sets the timer for a scheduled deletion, and reports whether the grace period is still
+// running.
 func deferErasure(tx *entity.Tx, account *pb.Account) bool {
 	end, over := tx.WaitUntil(time.UnixMilli(account.LeavesAt), deleteDelay.Of(tx), &pb.EraseAccountRequest{Due: true})
 	account.LeavesAt = end.UnixMilli()
@@ -125,15 +128,15 @@ func cancelDelete(tx *entity.Tx, _ *pb.CancelAccountDeletionRequest) (*pb.Cancel
 	return &pb.CancelAccountDeletionResponse{}, nil
 }
 
-// erase can come twice, or for somebody who has kept the account or who has the id of an erased
-// person now. A timer can also come early.
+// erase is idempotent. It ignores a timer that fires early or after the deletion was canceled, and an
+// erasure list entry for an earlier owner of the user ID.
 func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse, error) {
 	account, known := user.Accounts.Get(tx)
 	switch {
 	case account.GetErasedAt() != 0, req.Due && account.GetLeavesAt() == 0:
 	case req.Due && deferErasure(tx, user.Accounts.Edit(tx)):
 	case req.Before == 0 && !known:
-		return nil, entity.Errorf(entity.NotFound, "there is no such user")
+		return nil, errAccountNotFound
 	case req.Before != 0 && !matchesErasureEntry(tx, account, req):
 	default:
 		beginErasure(tx)
@@ -142,11 +145,11 @@ func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse
 	return &pb.EraseAccountResponse{}, nil
 }
 
-// matchesErasureEntry reports whether a line of the list of erased people is about an account.
+// matchesErasureEntry reports whether an entry in the erasure list refers to account.
 func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccountRequest) bool {
 	switch {
 	case account.GetCreatedAt() == 0 && !tx.Now().After(time.UnixMilli(line.Before).Add(erasedIDTTL.Of(tx))):
-		return true // The backup is older than the account. Nobody may have the id yet.
+		return true // The backup predates the account, but the user ID must still be reserved.
 	case account == nil:
 		return false
 	case line.ClaimedAt == 0:
@@ -155,8 +158,8 @@ func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccou
 	return account.ClaimedAt == line.ClaimedAt
 }
 
-// releaseUserID runs when nobody needs the row of an erased person any more. It may run early, and after a
-// clock was ahead the row may say a time that is far too late.
+// releaseUserID deletes an erased user's tombstone once it expires. It reschedules itself if the timer
+// fires early, and caps an expiry that was stored while the clock was ahead.
 func releaseUserID(tx *entity.Tx, req *pb.ReleaseUserIdRequest) (*pb.ReleaseUserIdResponse, error) {
 	account := user.Accounts.Edit(tx)
 	latest := tx.Now().Add(erasedIDTTL.Of(tx)).UnixMilli()

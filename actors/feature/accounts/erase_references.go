@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// messagesBatch is the number of events that one Step looks at for messages of an erased person.
-	// Even the smallest policy allows it.
+	// messagesBatch is the number of events that one Step scans for an erased user's messages. It fits
+	// within the lowest Step limits that a policy can set.
 	messagesBatch = 1000
 	// scrubBatch is the number of events that one Step decodes to find names in them.
 	scrubBatch = 250
 )
 
-// forget runs on each conversation that may know an erased person. The hooks of other features have
-// let them leave.
+// forget runs on each conversation that may store data about an erased user. Other features' hooks have
+// already ended the user's membership.
 func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonResponse, error) {
 	who := entity.Person{User: req.User, Member: req.Member}
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
@@ -37,8 +37,8 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 	return &pb.ForgetPersonResponse{}, nil
 }
 
-// forgetMessages revokes a page of the messages of an erased person, as if they had done it. Where
-// nobody is left who could read them, it deletes those of everybody.
+// forgetMessages revokes one batch of an erased user's messages. If every member has been erased, it
+// deletes all messages in the batch.
 func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMessagesResponse, error) {
 	through := min(req.Through, req.From+messagesBatch-1)
 	if req.Member == 0 {
@@ -53,7 +53,8 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 	return &pb.ForgetMessagesResponse{}, nil
 }
 
-// scrubNames takes the names and announcements out of a range of the log, if the conversation has lost its name. It returns how far it has come.
+// scrubNames removes the conversation's former names and announcements from a range of its log, if its
+// current name has been cleared. It returns the last seq processed.
 func scrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	if info := conversation.Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
 		return through
@@ -76,7 +77,7 @@ func scrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	return through
 }
 
-// withoutName returns nil for an event that has none.
+// withoutName returns e's body without the conversation's name, or nil if the event has no name.
 func withoutName(e *entity.Event) entity.Message {
 	switch body := e.Body.(type) {
 	case *pb.GroupCreated, *pb.ChannelCreated, *pb.TribeFounded:
@@ -89,7 +90,7 @@ func withoutName(e *entity.Event) entity.Message {
 	return nil
 }
 
-// revoke revokes the messages of a member in a range, and returns how far it has come.
+// revoke revokes a member's messages in a range, and returns the last seq processed.
 func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64 {
 	theirs, through := tx.MessagesBy(req.Member, req.From, through, conversation.RevokeBatch)
 	for _, seq := range theirs {
@@ -100,9 +101,9 @@ func revoke(tx *entity.Tx, req *pb.ForgetMessagesRequest, through uint64) uint64
 	return through
 }
 
-// forgetOwner runs on the names that an erased person had, which others can then take.
+// forgetOwner releases a name that belonged to an erased user.
 func forgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) (*pb.ForgetOwnerResponse, error) {
-	tx.ErasePerson(entity.Person{User: req.User}, nil) // A name has only a few rows.
+	tx.ErasePerson(entity.Person{User: req.User}, nil) // A name entity has few rows, so one page is enough.
 	return &pb.ForgetOwnerResponse{}, nil
 }
 

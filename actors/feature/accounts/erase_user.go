@@ -8,12 +8,12 @@ import (
 	"kith/actors/user"
 )
 
-// tracesBatch is the number of rows that one Step follows. Even the smallest policy lets it send a
-// tell for each.
+// tracesBatch is the number of rows that one Step scans for related entities. Every policy allows a Step
+// to send this many tells.
 const tracesBatch = 200
 
-// beginErasure erases the user of this entity. From now on nobody finds them, and nothing reaches them. The
-// rest follows in pages.
+// beginErasure marks the user as erased, so that they can no longer be found or contacted. Later Steps
+// delete their data in batches.
 func beginErasure(tx *entity.Tx) {
 	account, _ := user.Accounts.Get(tx)
 	seq := tx.Emit(&pb.AccountErased{})
@@ -24,11 +24,11 @@ func beginErasure(tx *entity.Tx) {
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})
 }
 
-// afterAll is a position after all rows of an entity.
+// afterAll is a cursor that sorts after every row of an entity.
 const afterAll = "\xFF"
 
-// erasePage tells the next places to forget the user. After the last one, the user's own rows are
-// deleted, but not before the list beside the backups has the user.
+// erasePage notifies the next batch of related entities of the erasure. After the last batch, it adds the
+// user to the erasure list, and only then deletes the user's own rows.
 func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccountPageResponse, error) {
 	resp, account := &pb.EraseAccountPageResponse{}, user.Accounts.Edit(tx)
 	if account.ErasedAt == 0 || account.Done {
@@ -39,7 +39,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		user.PropagateErasure(tx, to)
 	}
 	account.Places += uint32(len(places))
-	if next == nil && (len(places) > 0 || user.HasFiles(tx)) { // A hook deletes some files with each page.
+	if next == nil && (len(places) > 0 || user.HasFiles(tx)) { // A hook deletes one batch of files per page.
 		next = []byte(afterAll)
 	}
 	if next != nil {
@@ -49,14 +49,14 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	}
 	recorded, err := entity.Ask[*pb.RecordErasureResponse](tx, &pb.RecordErasureRequest{User: tx.Self().ID, At: account.ErasedAt, ClaimedAt: account.ClaimedAt})
 	if err != nil {
-		return nil, entity.Errorf(entity.Overloaded, "the list of erased people cannot be written: %s", err)
+		return nil, errErasureListUnavailable.With(err)
 	}
 	dead, _ := user.SignedOut.Get(tx)
 	if tx.EraseAll() {
 		tx.Continue(req)
 		return resp, nil
 	}
-	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Their tokens stay invalid, also for the next user of the id.
+	user.SignedOut.Put(tx, &pb.SignedOut{OthersThrough: dead.GetOthersThrough()}) // Keep old tokens invalid if the user ID is reused.
 	account.Done, account.ClaimedAt = true, 0
 	if !recorded.Followed {
 		account.ErasedId, account.ErasedSeq = "", 0

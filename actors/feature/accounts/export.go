@@ -13,31 +13,32 @@ import (
 var (
 	exportDelay = policy.NewDuration("export_delay", day, policy.Setting[time.Duration]{Min: 0, Max: 7 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
-		About:    "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
-		Check:    checkExportDelay})
+		About: "is the wait before a requested data export can be downloaded. It gives the user time to cancel an export requested from a " +
+			"stolen device. The default matches Telegram. Only the dev and bench profiles allow less than 1 hour.",
+		Check: checkExportDelay})
 	exportWindow = policy.NewDuration("export_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
-		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
+		About: "is how long a data export can be downloaded after export_delay has passed."})
 	exportCooldown = policy.NewDuration("export_cooldown", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
-		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
+		About: "is the minimum time between a user's data export requests, including canceled ones. Each request notifies all of the user's " +
+			"devices."})
 )
 
-// minDelay is the shortest export_delay with which somebody can still notice a stranger.
+// minDelay is the lowest export_delay that gives a user time to notice an unauthorized export.
 const minDelay = time.Hour
 
 func checkExportDelay(p *policy.Policy, delay time.Duration) error {
 	if delay < minDelay && p.Name != "dev" && p.Name != "bench" {
-		return fmt.Errorf("export_delay is %s; it must be at least %s, except in the profile dev", delay, minDelay)
+		return fmt.Errorf("export_delay is %s; it must be at least %s, except in the dev profile", delay, minDelay)
 	}
 	return nil
 }
 
 var (
-	exports   = entity.OneRow[pb.RequestedExport]() // the last copy that the user has asked for
-	operators = entity.OneRow[pb.OperatorExport]()  // the last one that the operator has taken
+	exports   = entity.OneRow[pb.RequestedExport]() // the user's latest export request
+	operators = entity.OneRow[pb.OperatorExport]()  // the operator's latest export
 )
 
-// export asks for a copy.
 func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := nextExportAt(tx, last); again != 0 {
-		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.FormatTime(again))
+		return nil, errExportRequestedRecently.With(user.FormatTime(again))
 	}
 	from := tx.MaxNow().Add(exportDelay.Of(tx))
 	if exportDelay.Of(tx) == 0 {
@@ -78,21 +79,21 @@ func getExport(v *entity.View, _ *pb.GetExportRequest) (*pb.GetExportResponse, e
 	return resp, nil
 }
 
-// activeExport returns the times of a copy that somebody waits for or can download, or nil.
+// activeExport returns the download period of a pending or available export, or nil if there is none.
 func activeExport(v entity.Viewer, last *pb.RequestedExport) *pb.ExportTimes {
 	if last == nil || last.Stopped || v.Now().UnixMilli() >= last.Until {
 		return nil
 	}
 	if last.AskedAt > v.MaxNow().Add(minDelay).UnixMilli() {
-		return nil // The clock was ahead. They can ask again at once.
+		return nil // The request was stored while the clock was ahead, so allow a new one.
 	}
 	return &pb.ExportTimes{From: last.From, Until: last.Until, DeviceId: last.DeviceId}
 }
 
-// nextExportAt returns when the user can ask for the next copy, or 0 if they can now.
+// nextExportAt returns when the export cooldown ends in Unix milliseconds, or 0 if it has ended.
 func nextExportAt(v entity.Viewer, last *pb.RequestedExport) int64 {
 	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportCooldown.Of(v).Milliseconds()
-	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
+	if last == nil || now >= again || last.AskedAt > now { // A request in the future means the clock was ahead.
 		return 0
 	}
 	return again
@@ -112,7 +113,7 @@ func stopExport(tx *entity.Tx, _ *pb.StopExportRequest) (*pb.StopExportResponse,
 	return &pb.StopExportResponse{}, nil
 }
 
-// downloadExport is called by the gateway before a copy is sent.
+// downloadExport authorizes a download. The gateway calls it before sending the export.
 func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadExportResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -127,9 +128,9 @@ func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadE
 		last, _ := exports.Get(tx)
 		switch times := activeExport(tx, last); {
 		case times == nil:
-			return nil, entity.Errorf(entity.NotFound, "there is no copy to download; ask for one with Accounts.Export")
+			return nil, errExportNotFound
 		case tx.Now().UnixMilli() < times.From:
-			return nil, entity.Errorf(entity.Conflict, "the copy can be downloaded from %s on", user.FormatTime(times.From))
+			return nil, errExportNotReady.With(user.FormatTime(times.From))
 		}
 	}
 	if !req.Silent {

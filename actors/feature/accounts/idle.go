@@ -12,17 +12,16 @@ import (
 var defaultIdleTTL = policy.NewDuration("idle_account_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 30 * day, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"chatters": 183 * day},
 	Promised: map[string][2]time.Duration{"chatters": {183 * day, 730 * day}},
-	About: "is how long an account is kept that nobody uses, unless its owner chooses another time. Then it is deleted as if they had done it. " +
-		"chatters: 6 months."})
+	About:    "is how long an account may be inactive before it is deleted automatically, unless its owner chooses a different period."})
 
-// People can choose from minIdleDays to maxIdleDays, as in Telegram.
+// The range of inactivity limits that a user can choose, as in Telegram.
 const (
 	minIdleDays = 30
 	maxIdleDays = 730
 )
 
-// idleNotice is the time between AccountIdle and the deletion. 14 d: an app can write to the owner,
-// and an operator has noticed if the clock was set wrong.
+// idleNotice is the time between the AccountIdle warning and the deletion. It is long enough for an app to
+// contact the owner, and for an operator to notice a wrong clock.
 const idleNotice = 14 * day
 
 func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error) {
@@ -47,7 +46,7 @@ func setIdleDays(tx *entity.Tx, req *pb.SetIdleDaysRequest) (*pb.SetIdleDaysResp
 		return nil, err
 	}
 	if req.Days != 0 && (req.Days < minIdleDays || req.Days > maxIdleDays) {
-		return nil, entity.Errorf(entity.Invalid, "choose from %d to %d days", minIdleDays, maxIdleDays)
+		return nil, errInvalidIdleDays.With(minIdleDays, maxIdleDays)
 	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -60,7 +59,7 @@ func setIdleDays(tx *entity.Tx, req *pb.SetIdleDaysRequest) (*pb.SetIdleDaysResp
 	return &pb.SetIdleDaysResponse{}, nil
 }
 
-// idleLife returns how long the account is kept without use.
+// idleLife returns how long the account may be inactive before it is deleted.
 func idleLife(v entity.Viewer, account *pb.Account) time.Duration {
 	if account.GetIdleDays() != 0 {
 		return time.Duration(account.IdleDays) * day
@@ -68,7 +67,7 @@ func idleLife(v entity.Viewer, account *pb.Account) time.Duration {
 	return defaultIdleTTL.Of(v)
 }
 
-// recordActivity notes once a day that the account is used.
+// recordActivity updates the account's last-used time, at most once a day.
 func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 	account, ok := user.Accounts.Get(tx)
 	if ok && account.CreatedAt != 0 && account.ErasedAt == 0 && tx.Now().UnixMilli()-account.UsedAt >= day.Milliseconds() {
@@ -77,7 +76,8 @@ func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-// beforeActAsUser keeps a user whom only the back end of an app uses. It does not say that the person is still here.
+// beforeActAsUser prevents the deletion of an account that only the app's backend uses. It leaves UsedAt
+// unchanged, because a backend call does not prove that the user is active.
 func beforeActAsUser(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
 	if account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli(); account.ActedAt != today {
 		account.ActedAt = today
@@ -91,7 +91,7 @@ func onUserCreated(tx *entity.Tx, _ *pb.UserCreated) error {
 	return nil
 }
 
-// touch stores that the account is used now, and sets the timer that deletes it.
+// touch marks the account as used today and resets its inactivity timer.
 func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
@@ -102,15 +102,15 @@ func touch(tx *entity.Tx, account *pb.Account) {
 	}
 }
 
-// applyIdlePolicy applies another idle_account_ttl to somebody who may never connect again.
+// applyIdlePolicy applies a changed idle_account_ttl without waiting for the user to connect.
 func applyIdlePolicy(tx *entity.Tx) {
 	if account, _ := user.Accounts.Get(tx); account.GetCreatedAt() != 0 {
 		tx.TellAt(nil, tx.Now(), &pb.ExpireIdleRequest{})
 	}
 }
 
-// expireIdle runs twice: to warn, and to delete. It may run early, and the policy or the clock may have
-// changed since the timer was set.
+// expireIdle warns the user on its first run, and deletes the account on its second. It recomputes both
+// deadlines, because the timer may fire early and the policy or clock may have changed.
 func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleResponse, error) {
 	resp, account := &pb.ExpireIdleResponse{}, user.Accounts.Edit(tx)
 	kept := idleLife(tx, account)
@@ -123,7 +123,7 @@ func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleRespons
 		account.IdleSince = 0
 		user.Accounts.Put(tx, account)
 		tx.TellAt(nil, warnAt, req)
-	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()): // They may have come back after the backup.
+	case account.IdleSince == 0 || warned.After(now) || warned.Before(tx.RestoredAt()): // A restore may have lost recent activity, so warn again.
 		account.IdleSince = now.UnixMilli()
 		user.Accounts.Put(tx, account)
 		tx.Emit(&pb.AccountIdle{ErasedAt: now.Add(idleNotice).UnixMilli()})

@@ -13,7 +13,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of ages.
+// Feature registers the Ages service and its hooks.
 var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Before(beforeConnectDevice),
 	entity.Command(declare),
@@ -47,11 +47,11 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	},
 }}
 
-// maxAge is the highest age that is accepted. Nobody has lived for 125 years yet.
+// maxAge is the highest plausible age, in years.
 const maxAge = 125
 
-// declare stores the age band of somebody who says when they were born. If they are too young,
-// that is a reply and not an error, because a refused command could not store it.
+// declare stores the caller's age band. An underage caller gets a response rather than an error, because a
+// failed command could not store the lockout.
 func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 		return nil, err
 	}
 	if req.Country == "" && byCountry.Of(tx) {
-		return nil, errCountry()
+		return nil, errInvalidCountry
 	}
 	known, _ := user.Ages.Get(tx)
 	if until := user.AgeRefused(tx, known.GetRefusedUntil()); until != 0 {
@@ -71,19 +71,19 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	case band != pb.AgeBand_AGE_UNKNOWN && band == age.Band:
 		return &pb.DeclareAgeResponse{Band: band}, nil
 	case band != pb.AgeBand_AGE_UNKNOWN:
-		return nil, entity.Errorf(entity.Conflict, "you have already given another birth date; ask the people who run this server to correct it")
+		return nil, errBirthDateAlreadySet
 	}
 	return storeFirstAge(tx, age, born)
 }
 
-// ageOf returns what is stored about somebody with a birth date, who lives in a country, and that date.
+// ageOf validates a birth date and country, and returns the Age row for them and the parsed date.
 func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Time, err error) {
 	if err := requireAges(tx); err != nil {
 		return nil, born, err
 	}
 	born, err = time.Parse(time.DateOnly, birthDate)
 	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-maxAge, 0, 0)) {
-		return nil, born, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
+		return nil, born, errInvalidBirthDate
 	}
 	least, err := leastAgeIn(tx, country)
 	if err != nil {
@@ -94,13 +94,12 @@ func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Tim
 
 func requireAges(v entity.Viewer) error {
 	if !user.AskAge.Of(v) {
-		return entity.Errorf(entity.Denied, "this server does not want to know how old people are")
+		return errAgesDisabled
 	}
 	return nil
 }
 
-// storeFirstAge stores the age of somebody who has given it for the first time, unless somebody on the
-// same device was too young.
+// storeFirstAge stores a user's first declared age, unless their device has an underage lockout.
 func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, error) {
 	device := deviceName(tx.Caller().Device)
 	refusal, err := entity.Ask[*pb.DeviceRefusalResponse](tx, &pb.DeviceRefusalRequest{Name: device})
@@ -114,15 +113,15 @@ func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeRe
 		return nil, err
 	}
 	set(tx, age, born)
-	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key speaks for all users.
+	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key is shared by all users, so never lock it out.
 		blockDevice(tx, tx.Caller().Device, age.RefusedUntil)
 	}
 	return &pb.DeclareAgeResponse{Band: age.Band, RefusedUntil: age.RefusedUntil}, nil
 }
 
-// beforeConnectDevice takes the birth date from the token of a device that connects. The app vouches for it,
-// so it replaces what the person has said, though not what was corrected. Such an app applies
-// the laws of countries itself. Where nobody is asked, nobody is refused, and only minors are noted.
+// beforeConnectDevice applies the birth date in a connecting device's token. The app vouches for this
+// date, so it overrides the user's declaration, but not an operator's correction. The app is responsible
+// for per-country minimum ages. If ask_age is off, no user is rejected and only minors are recorded.
 func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.BirthDate == 0 {
 		return nil
@@ -148,7 +147,8 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	return nil
 }
 
-// bandOf returns what is stored about somebody who was born on a day.
+// bandOf returns the Age row for a birth date. If the user is younger than least years, the row holds a
+// lockout instead of a band.
 func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	now := tx.Now()
 	if now.Before(born.AddDate(least, 0, 0)) {
@@ -163,12 +163,12 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 	return &pb.Age{Band: pb.AgeBand_ADULT}
 }
 
-// set stores an age, if it is new or the first correction, and sets the timer for its end. born is zero
-// if the user has only grown older.
+// set stores age if it has changed or is the operator's first correction, and sets the timer for the end
+// of the band. born is zero when the user has simply aged into the next band.
 func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	old, _ := user.Ages.Get(tx)
 	falseAge := age.Band == pb.AgeBand_ADULT && becameAdultEarlier(old, born)
-	if age.Band == pb.AgeBand_ADULT && !falseAge { // Otherwise it has done its work, and each token would repeat that.
+	if age.Band == pb.AgeBand_ADULT && !falseAge { // Drop MinorUntil after a false age, or every token would detect it again.
 		age.MinorUntil = minorUntil(old)
 	}
 	if !falseAge && old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
@@ -194,7 +194,8 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	}
 }
 
-// advanceBand moves the user into the next band, or ends a refusal. It may run early.
+// advanceBand moves the user to the next age band, or ends a lockout. It reschedules itself if the timer
+// fires early.
 func advanceBand(tx *entity.Tx, _ *pb.AdvanceAgeBandRequest) (*pb.AdvanceAgeBandResponse, error) {
 	known, _ := user.Ages.Get(tx)
 	switch ends := max(known.GetEndsAt(), known.GetRefusedUntil()); {
@@ -209,7 +210,7 @@ func advanceBand(tx *entity.Tx, _ *pb.AdvanceAgeBandRequest) (*pb.AdvanceAgeBand
 			years := user.BandEnds(next.Band) - user.BandEnds(known.Band)
 			next.EndsAt = time.UnixMilli(known.EndsAt).UTC().AddDate(years, 0, 0).UnixMilli()
 		}
-		set(tx, next, time.Time{}) // If the server was off for years, the timer is due again at once.
+		set(tx, next, time.Time{}) // If the next band has also ended, its timer fires immediately.
 	}
 	return &pb.AdvanceAgeBandResponse{}, nil
 }

@@ -6,33 +6,34 @@ import (
 	"kith/actors/user"
 )
 
-// A device is an entity of its own, so that a child who was refused cannot try another birth
-// date with another account on the same phone. It does not know who has used the device.
+// Underage lockouts are stored on a separate entity per device, so that a rejected child cannot retry with
+// a new account on the same phone. The entity does not record who used the device.
 
-// minUniqueDeviceID is the length from which the id of a device names one installation. Shorter ones, such as
-// "phone", are those of many people.
+// minUniqueDeviceID is the minimum length of a device ID that is assumed to be unique. Shorter IDs, such
+// as "phone", may be shared by many users.
 const minUniqueDeviceID = 16
 
 var refusals = entity.OneRow[pb.AgeRefusal]()
 
-// deviceName returns the name of a device's entity. The space keeps it apart from usernames.
+// deviceName returns the name of a device's entity. The space prevents collisions with usernames.
 func deviceName(id string) string { return "device " + id }
 
-// blockDevice tells a device that it was used by somebody who is too young.
+// blockDevice locks a device out of declaring ages until the given time, in Unix milliseconds.
 func blockDevice(tx *entity.Tx, device string, until int64) {
 	if name := deviceName(device); len(device) >= minUniqueDeviceID {
 		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.RefuseDeviceRequest{Name: name, Until: until})
 	}
 }
 
-// blockAllDevices is blockDevice for all devices of the user.
+// blockAllDevices applies the underage lockout to all of the user's devices.
 func blockAllDevices(tx *entity.Tx) {
 	for key := range user.Devices.Scan(tx, nil) {
 		blockDevice(tx, key.Device, tx.Now().Add(user.AgeRetryDelay.Of(tx)).UnixMilli())
 	}
 }
 
-// beforeDeleteAccount keeps somebody whose account is frozen from beginning anew at once.
+// beforeDeleteAccount prevents a frozen user from evading review by deleting the account and immediately
+// signing up again.
 func beforeDeleteAccount(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
 	if user.FrozenUntil(tx) != 0 {
 		blockAllDevices(tx)

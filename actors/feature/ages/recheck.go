@@ -8,22 +8,22 @@ import (
 	"kith/actors/user"
 )
 
-// tightens reports whether a new age forbids something that the old one has allowed: to others, if the
-// user is younger than was known, or to the user, if they are an adult who has falsely claimed to be a minor.
+// tightens reports whether stricter rules apply under the new age than under the old one. That happens if
+// the user is younger than previously known, or is an adult who posed as a minor.
 func tightens(tx *entity.Tx, old, age *pb.Age) bool {
 	switch {
 	case old == nil || old.Band == pb.AgeBand_ADULT:
 		return user.IsMinor(tx)
 	case user.IsMinor(tx):
 		return old.Band == pb.AgeBand_FROM_16_TO_17 && user.IsUnder16(tx)
-	case old.Band == pb.AgeBand_FROM_16_TO_17: // They may have come of age. Only the date tells: see becameAdultEarlier.
+	case old.Band == pb.AgeBand_FROM_16_TO_17: // The user may simply have turned 18; see becameAdultEarlier.
 		return false
 	default:
 		return old.Band != pb.AgeBand_AGE_UNKNOWN || age.Corrected
 	}
 }
 
-// minorUntil returns when the last band of a minor ends or has ended, or 0 if the user is not in it and has not left it as an adult.
+// minorUntil returns the end of the user's 16–17 age band, or 0 if no such band is on record.
 func minorUntil(age *pb.Age) int64 {
 	if age.GetBand() == pb.AgeBand_FROM_16_TO_17 {
 		return age.EndsAt
@@ -31,16 +31,17 @@ func minorUntil(age *pb.Age) int64 {
 	return age.GetMinorUntil()
 }
 
-// becameAdultEarlier reports whether somebody with a birth date came of age before the month that was known.
-// That is the month before the end of the band.
+// becameAdultEarlier reports whether born implies that the user turned 18 before the month on record,
+// which is the last month of their 16–17 age band.
 func becameAdultEarlier(known *pb.Age, born time.Time) bool {
 	until := minorUntil(known)
 	return until != 0 && !born.IsZero() &&
 		born.AddDate(user.BandEnds(pb.AgeBand_FROM_16_TO_17), 0, 0).Before(time.UnixMilli(until).UTC().AddDate(0, -1, 0))
 }
 
-// recheck passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
-// the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has given a false age.
+// recheck, when run on an adult, notifies the listed users of the adult's false age. When run on a minor,
+// it records the adults who gave a false age; other features' hooks have already ended those relationships
+// (see user.FailingRecheck).
 func recheck(tx *entity.Tx, req *pb.RecheckRequest) (*pb.RecheckResponse, error) {
 	for _, id := range req.People {
 		switch other := entity.User(tx.Self().Tenant, id); {
@@ -55,7 +56,8 @@ func recheck(tx *entity.Tx, req *pb.RecheckRequest) (*pb.RecheckResponse, error)
 	return &pb.RecheckResponse{}, nil
 }
 
-// reportFalseAge tells somebody that the user has given a false age, unless the user is a minor.
+// reportFalseAge notifies another user that this user posed as a minor. It does nothing if this user is a
+// minor.
 func reportFalseAge(tx *entity.Tx, to entity.Ref) {
 	if account, here := user.Accounts.Get(tx); here && !user.IsMinor(tx) {
 		tx.Tell(to, &pb.RecheckRequest{People: []string{account.UserId}, FalseAge: true})
@@ -69,7 +71,8 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	return nil
 }
 
-// recheckPrivileges tells some of the people who have the user as a contact or an exception. Only traces lead to them.
+// recheckPrivileges notifies one batch of the users who have this user as a contact or privacy exception.
+// They can be found only through DataLocation rows.
 func recheckPrivileges(tx *entity.Tx, req *pb.RecheckPrivilegesRequest) (*pb.RecheckPrivilegesResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, user.RecheckBatch)
 	if err != nil {
@@ -91,7 +94,8 @@ func recheckPrivileges(tx *entity.Tx, req *pb.RecheckPrivilegesRequest) (*pb.Rec
 	return &pb.RecheckPrivilegesResponse{}, nil
 }
 
-// beforeForgetRelation makes the next person with the id of an adult with a false age an ordinary stranger.
+// beforeForgetRelation clears an erased adult's false-age mark, so that the next owner of the user ID does
+// not inherit it.
 func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	if key := (pb.FalseAgeAdultKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
 		user.FalseAgeAdults.Delete(tx, key)

@@ -10,23 +10,27 @@ import (
 	"kith/actors/user"
 )
 
-// A report is in three places, so that each erasure finds its own part. Its reason is a row of whoever
-// has made it. The person who is meant has who they are, and the tenant has a list of these people.
+// A report is split across three entities, so that erasing a user deletes that user's part of it. The
+// reporter stores the reason, the reported user stores the list of reporters, and the tenant stores the
+// review queue.
 
 const day = 24 * time.Hour
 
 var (
 	reportTTL = policy.NewDuration("age_report_ttl", 14*day, policy.Setting[time.Duration]{Min: day, Max: 90 * day,
-		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
+		About: "is how long a report of an underage user waits for your review before it expires. It is also the longest time that reports " +
+			"can freeze an account. The default is long enough to cover a vacation."})
 	reportsToFreeze = policy.NewInt("age_reports_to_freeze", 3, policy.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
-		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
-			"Reports of strangers never freeze it, and none do a second time or after you have checked the age."})
+		About: "is how many of a user's own friends and contacts must report the user as underage to freeze the account. Zero disables " +
+			"freezing. Reports from strangers do not count. An account is frozen at most once, and never after you have reviewed the " +
+			"user's age."})
 )
 
 const (
-	// maxReporters is the number of reports about one person that are kept. Nobody needs more to decide.
+	// maxReporters limits the reports kept about one user. More would not help the review.
 	maxReporters = 10
-	// maxReported is the number of people whom somebody can report within age_report_ttl. 20: a school class.
+	// maxReported limits how many users one user can report within age_report_ttl. It is about the size of
+	// a school class.
 	maxReported = 20
 )
 
@@ -35,7 +39,7 @@ var (
 	reportedUsers = entity.TableBy[pb.AgeCaseItemKey]()
 )
 
-// report runs on whoever makes it. The reply does not depend on the other person.
+// report runs on the reporter. Its response reveals nothing about the reported user.
 func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, error) {
 	if err := requireAges(tx); err != nil {
 		return nil, err
@@ -52,24 +56,24 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 	}
 	key, made := pb.AgeReportKey{User: other.Number}, reports.Count(tx, nil)
 	if made >= maxReported && !reports.Has(tx, key) {
-		return nil, entity.Errorf(entity.TooLarge, "you have reported %d people lately; write to the people who run this server about others", made)
+		return nil, errTooManyAgeReports.With(made)
 	}
 	reports.Put(tx, key, &pb.AgeReport{UserId: req.UserId, At: tx.Now().UnixMilli(), Reason: req.Reason})
 	tx.Tell(other.Ref(), &pb.ReceiveAgeReportRequest{UserId: req.UserId})
 	return &pb.ReportAgeResponse{}, nil
 }
 
-// receiveReport runs on the person who was reported. There is no event unless they are frozen, because they
-// would read it.
+// receiveReport runs on the reported user. That user can read their own events, so it emits one only if it
+// freezes the account.
 func receiveReport(tx *entity.Tx, req *pb.ReceiveAgeReportRequest) (*pb.ReceiveAgeReportResponse, error) {
 	account, _ := user.Accounts.Get(tx)
 	age := user.Ages.Edit(tx)
 	if account.GetUserId() != req.UserId || age.GetBand() == pb.AgeBand_AGE_UNKNOWN {
-		return &pb.ReceiveAgeReportResponse{}, nil // Nobody uses the server with this id.
+		return &pb.ReceiveAgeReportResponse{}, nil // No active user has this ID.
 	}
 	d := user.AgeCases.Edit(tx)
 	near := add(tx, d)
-	if !d.Frozen { // Otherwise further reports would keep them out for ever.
+	if !d.Frozen { // Further reports must not extend a freeze.
 		d.Until = tx.Now().Add(reportTTL.Of(tx)).UnixMilli()
 		tx.TellAt(nil, time.UnixMilli(d.Until), &pb.ExpireAgeReportsRequest{})
 		if d.Frozen = !age.Checked && !age.WasFrozen && reportsToFreeze.Of(tx) > 0 && near >= reportsToFreeze.Of(tx); d.Frozen {
@@ -87,8 +91,9 @@ func receiveReport(tx *entity.Tx, req *pb.ReceiveAgeReportRequest) (*pb.ReceiveA
 	return &pb.ReceiveAgeReportResponse{}, nil
 }
 
-// add adds the caller's report, and returns how many are of people who are close now. If there are too
-// many, the latest one of a stranger goes, so that nobody can bury a report under others.
+// add adds the caller's report to the case, and returns how many reporters are the user's friends,
+// contacts or guardian. If the case is full, it drops the newest report from a stranger, so that a flood
+// of reports cannot displace earlier ones.
 func add(tx *entity.Tx, d *pb.AgeCase) (near int) {
 	old := tx.Now().Add(-reportTTL.Of(tx)).UnixMilli()
 	d.Reports = slices.DeleteFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.At <= old })
@@ -111,7 +116,8 @@ func add(tx *entity.Tx, d *pb.AgeCase) (near int) {
 	return near
 }
 
-// expireReports may run early, and after a clock was ahead the row may say a time that is far too late.
+// expireReports deletes an expired case. It reschedules itself if the timer fires early, and caps an
+// expiry that was stored while the clock was ahead.
 func expireReports(tx *entity.Tx, req *pb.ExpireAgeReportsRequest) (*pb.ExpireAgeReportsResponse, error) {
 	if d := user.AgeCases.Edit(tx); tx.Now().UnixMilli() < d.Until {
 		d.Until = min(d.Until, tx.Now().Add(reportTTL.Of(tx)).UnixMilli())
@@ -123,20 +129,21 @@ func expireReports(tx *entity.Tx, req *pb.ExpireAgeReportsRequest) (*pb.ExpireAg
 	return &pb.ExpireAgeReportsResponse{}, nil
 }
 
-// onAccountErased leaves the user's own row to the eraser, because other hooks ask whether they were frozen.
+// onAccountErased closes the user's case. It leaves the AgeCase row to be erased later, because other
+// hooks check whether the account was frozen.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	announceEnd(tx)
 	return nil
 }
 
-// deleteReports deletes the reports about the user, if there are any.
 func deleteReports(tx *entity.Tx) {
 	if announceEnd(tx) {
 		user.AgeCases.Delete(tx)
 	}
 }
 
-// announceEnd tells all who have a part of the reports to delete it, and reports whether there are any.
+// announceEnd tells the reporters and the tenant to delete their parts of the user's case. It reports
+// whether there was a case.
 func announceEnd(tx *entity.Tx) bool {
 	d, ok := user.AgeCases.Get(tx)
 	if !ok {
@@ -150,7 +157,7 @@ func announceEnd(tx *entity.Tx) bool {
 	return true
 }
 
-// deleteReportText keeps the row, because it still counts against maxReported.
+// deleteReportText clears the reason but keeps the row, which still counts toward maxReported.
 func deleteReportText(tx *entity.Tx, req *pb.DeleteAgeReportTextRequest) (*pb.DeleteAgeReportTextResponse, error) {
 	key := pb.AgeReportKey{User: req.About}
 	if r := reports.Edit(tx, key); r.Reason != "" {

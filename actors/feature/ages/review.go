@@ -6,7 +6,8 @@ import (
 	"kith/actors/user"
 )
 
-// Only the tenant calls these methods: its operator in the console, or its back end with a server key.
+// The methods in this file are called by the operator's console, or by the app's backend with a server
+// key.
 
 func listReported(v *entity.View, req *pb.ListAgeReportedRequest) (*pb.ListAgeReportedResponse, error) {
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
@@ -33,7 +34,7 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 		if a.Err != nil {
 			return nil, a.Err
 		}
-		if made[i].Reason = a.Reply.Reason; made[i].Reason != "" { // Otherwise its author was erased, or it is too old.
+		if made[i].Reason = a.Reply.Reason; made[i].Reason != "" { // Empty if the reporter was erased or the report expired.
 			resp.Reports = append(resp.Reports, made[i])
 		}
 	}
@@ -41,14 +42,14 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 }
 
 func reportText(v *entity.View, req *pb.AgeReportTextRequest) (*pb.AgeReportTextResponse, error) {
-	if user.IsErased(v) { // The row may be there for some more seconds.
+	if user.IsErased(v) { // The row can outlive the account by a few seconds.
 		return &pb.AgeReportTextResponse{}, nil
 	}
 	r, _ := reports.Get(v, pb.AgeReportKey{User: req.About})
 	return &pb.AgeReportTextResponse{Reason: r.GetReason()}, nil
 }
 
-// declared returns a copy of what is known about the age of a user, which may be nothing.
+// declared returns a copy of the user's Age row, which is empty if they have not declared an age.
 func declared(v entity.Viewer, id string) (*pb.Age, error) {
 	if err := user.RequireKnown(v, id); err != nil {
 		return nil, err
@@ -65,12 +66,12 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	case err != nil:
 		return nil, err
 	case age.RefusedUntil != 0 && !req.Erase:
-		return nil, entity.Errorf(entity.Conflict, "with this birth date they are too young for this server; confirm that they are to be erased")
+		return nil, errUnderageEraseRequired
 	case age.RefusedUntil == 0 && req.Erase:
-		return nil, entity.Errorf(entity.Conflict, "with this birth date and country they are old enough, so nothing was changed")
+		return nil, errUserNotUnderage
 	case req.Erase:
 		blockAllDevices(tx)
-		set(tx, age, born) // So that their number is refused, too.
+		set(tx, age, born) // Store the lockout, so that erasure also blocks the user's phone number.
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
 	}
@@ -78,7 +79,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	set(tx, age, born)
 	decide(tx)
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_AGE_CORRECTED})
-	if user.Required(tx) != "" { // They may need a guardian now.
+	if user.Required(tx) != nil { // The user may now need a guardian.
 		tx.Emit(&pb.UserRestricted{})
 	}
 	return &pb.CorrectAgeResponse{Band: age.Band}, nil
@@ -94,7 +95,7 @@ func dismiss(tx *entity.Tx, req *pb.DismissAgeReportsRequest) (*pb.DismissAgeRep
 	return &pb.DismissAgeReportsResponse{}, nil
 }
 
-// decide ends the reports about the user, and keeps later ones from freezing them.
+// decide closes the user's case, and prevents later reports from freezing the account.
 func decide(tx *entity.Tx) {
 	if age := user.Ages.Edit(tx); age.Band != pb.AgeBand_AGE_UNKNOWN {
 		age.Checked = true

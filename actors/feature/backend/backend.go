@@ -1,4 +1,4 @@
-// Package backend implements server keys and user administration for an app's back end. Other uses
+// Package backend implements server keys and user administration for an app's backend. Other uses
 // of a key are declared by the method options as_user and as_tenant, which package httpapi checks.
 package backend
 
@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the back end of an app.
+// Feature registers the Users and Keys services.
 var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
 	entity.Command(create),
 	entity.Query(get),
@@ -30,7 +30,8 @@ func create(tx *entity.Tx, req *pb.CreateUserRequest) (*pb.CreateUserResponse, e
 	return &pb.CreateUserResponse{Created: user.SignUp(tx)}, nil
 }
 
-// existing returns a copy of the account of a user who was created, and not only named by others.
+// existing returns a copy of the user's account. It fails if the user was never created, even if other
+// users have referred to the ID.
 func existing(v entity.Viewer, id string) (*pb.Account, error) {
 	account := user.Accounts.Edit(v)
 	if account.CreatedAt == 0 {
@@ -72,11 +73,12 @@ func setSuspended(tx *entity.Tx, id, reason string, what pb.SecurityEntry_What) 
 	return nil
 }
 
-// actAs writes one row an hour for each key and method, so most calls write nothing.
+// actAs logs a server key's call. Entries are deduplicated per key, method and hour, so most calls write
+// nothing.
 func actAs(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, error) {
 	if _, err := existing(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_APP_ACTED, Detail: req.Method, At: tx.Now().Truncate(time.Hour).UnixMilli()})
-	return &pb.ActAsUserResponse{Required: user.Required(tx)}, nil
+	return &pb.ActAsUserResponse{Required: user.Required(tx).Proto()}, nil
 }

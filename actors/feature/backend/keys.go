@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// maxKeys bounds the keys of a tenant. 100: each service of an app can have an old and a new one.
+	// maxKeys limits a tenant's server keys. It leaves room for each of an app's services to have two keys
+	// during rotation.
 	maxKeys = 100
-	// maxKeyNameBytes bounds the name of a key, which people see in their security log.
+	// maxKeyNameBytes limits the length of a key's name, which users see in their security log.
 	maxKeyNameBytes = 32
 )
 
@@ -43,23 +44,24 @@ func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, 
 	key, all := req.Key.CloneVT(), allKeys(tx)
 	switch {
 	case !entity.ValidDevice(key.Name) || len(key.Name) > maxKeyNameBytes:
-		return nil, entity.Errorf(entity.Invalid, "the name of a key has 1 to %d bytes and no space", maxKeyNameBytes)
+		return nil, errInvalidServerKeyName.With(maxKeyNameBytes)
 	case slices.ContainsFunc(all, func(k *pb.ServerKey) bool { return k.Name == key.Name }):
-		return nil, entity.Errorf(entity.Conflict, "there is a key %s already; choose another name", key.Name)
+		return nil, errServerKeyNameTaken.With(key.Name)
 	case len(all) >= maxKeys:
-		return nil, entity.Errorf(entity.TooLarge, "a tenant has at most %d keys; revoke one first", maxKeys)
+		return nil, errTooManyServerKeys.With(maxKeys)
 	}
 	key.CreatedAt = tx.Now().UnixMilli()
 	put(tx, key)
 	return &pb.CreateKeyResponse{}, nil
 }
 
-// put stores a key. If it ends, a timer revokes it with the time that it has left. That changes nothing,
-// unless the timer runs early because the clock was ahead.
+// put stores a key. For an expiring key, it also sets a timer that calls revokeKey with the key's
+// remaining lifetime. The timer matters only if the clock was ahead: it then fires early and corrects the
+// expiry.
 func put(tx *entity.Tx, key *pb.ServerKey) {
 	keys.Put(tx, keyOf(key.Hash), key)
 	if key.Until == 0 {
-		tx.CancelTimer(entity.Key(key.Name), &pb.RevokeKeyRequest{}) // An earlier key may have had the name.
+		tx.CancelTimer(entity.Key(key.Name), &pb.RevokeKeyRequest{}) // An earlier key with this name may have left a timer.
 		return
 	}
 	until := time.UnixMilli(key.Until)
@@ -71,7 +73,7 @@ func revokeKey(tx *entity.Tx, req *pb.RevokeKeyRequest) (*pb.RevokeKeyResponse, 
 		switch until := tx.Now().Add(time.Duration(req.Seconds) * time.Second).UnixMilli(); {
 		case key.Name != req.Name:
 			continue
-		case req.Seconds == 0: // No clock brings it back.
+		case req.Seconds == 0: // Delete the row, so that a clock change cannot revive the key.
 			keys.Delete(tx, keyOf(key.Hash))
 		default:
 			key.Until = min(until, cmp.Or(key.Until, until))
@@ -79,7 +81,7 @@ func revokeKey(tx *entity.Tx, req *pb.RevokeKeyRequest) (*pb.RevokeKeyResponse, 
 		}
 		return &pb.RevokeKeyResponse{}, nil
 	}
-	return nil, entity.Errorf(entity.NotFound, "there is no key %s", req.Name)
+	return nil, errServerKeyNotFound.With(req.Name)
 }
 
 func listKeys(v *entity.View, req *pb.ListKeysRequest) (*pb.ListKeysResponse, error) {

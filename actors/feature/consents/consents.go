@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of consents.
+// Feature registers the Consents service.
 var Feature = entity.Feature{Name: "consents", Parts: []entity.Part{
 	entity.Command(give),
 	entity.Command(withdraw),
@@ -31,15 +31,15 @@ func give(tx *entity.Tx, req *pb.GiveConsentRequest) (*pb.GiveConsentResponse, e
 	guardian, _ := user.Guardians.Get(tx)
 	switch {
 	case !p.Offered(tx):
-		return nil, entity.Errorf(entity.Unsupported, "this server does not offer what %q is for", p.Name)
+		return nil, errConsentPurposeUnavailable.With(p.Name)
 	case req.Version == 0:
-		return nil, entity.Errorf(entity.Invalid, "version is missing: send that of the text which was shown, from Consents.List")
+		return nil, entity.ErrFieldRequired.With("version")
 	case req.Version != p.Version:
-		return nil, entity.Errorf(entity.Conflict, "this text has changed; read the new one before you agree")
+		return nil, errConsentTextChanged
 	case user.Consented(tx, p):
 		return &pb.GiveConsentResponse{}, nil
 	case user.NeedsGuardian(tx) && !slices.Contains(guardian.GetPurposes(), p.Name):
-		return nil, entity.Errorf(entity.Denied, "your guardian has to allow this first")
+		return nil, errGuardianApprovalRequired
 	}
 	if err := user.RecordConsent(tx, p.Name, p.Version, true); err != nil {
 		return nil, err
@@ -56,11 +56,11 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawConsentRequest) (*pb.WithdrawConsen
 	return &pb.WithdrawConsentResponse{}, user.WithdrawConsent(tx, p)
 }
 
-// find returns the purpose of a request, if the caller is the user.
+// find returns the named purpose, and checks that the caller owns this account.
 func find(v entity.Viewer, name string) (policy.Purpose, error) {
 	p, ok := policy.PurposeOf(name)
 	if !ok {
-		return p, entity.Errorf(entity.NotFound, "this server uses no data for %q; Consents.List returns all purposes", name)
+		return p, errConsentPurposeNotFound.With(name)
 	}
 	return p, user.RequireSelf(v)
 }
@@ -71,7 +71,7 @@ func list(v *entity.View, _ *pb.ListConsentsRequest) (*pb.ListConsentsResponse, 
 	}
 	resp := &pb.ListConsentsResponse{}
 	for _, p := range policy.Purposes() {
-		if !p.Offered(v) && !user.Consented(v, p) { // What they have agreed to, they can withdraw.
+		if !p.Offered(v) && !user.Consented(v, p) { // List a discontinued purpose while its consent can still be withdrawn.
 			continue
 		}
 		resp.Consents = append(resp.Consents, &pb.ConsentItem{

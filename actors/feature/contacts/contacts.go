@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of contacts.
+// Feature registers the Contacts service and its hooks.
 var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(save),
 	entity.Command(remove),
@@ -43,7 +43,7 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 }}
 
 var maxContacts = policy.NewInt("max_contacts", 5000, policy.Setting[int]{Unit: "people", Min: 1, Max: 100_000,
-	About: "bounds the contacts of a person. 5,000: more than almost any phone has."})
+	About: "limits the number of contacts per user. The default is larger than almost any address book."})
 
 var books = entity.OneRow[pb.ContactBook]()
 
@@ -61,7 +61,7 @@ func save(tx *entity.Tx, req *pb.SaveContactRequest) (*pb.SaveContactResponse, e
 	key := pb.SavedContactKey{User: other.Number}
 	old, had := user.Contacts.Get(tx, key)
 	if had && old.UserId == req.UserId && old.FirstName == req.FirstName && old.LastName == req.LastName {
-		return &pb.SaveContactResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SaveContactResponse{}, nil
 	}
 	if !had {
 		if err := count(tx, 1); err != nil {
@@ -78,7 +78,7 @@ func save(tx *entity.Tx, req *pb.SaveContactRequest) (*pb.SaveContactResponse, e
 
 func validateNames(tx *entity.Tx, first, last string) error {
 	if first == "" && last == "" {
-		return entity.Errorf(entity.Invalid, "a contact needs a first or a last name")
+		return errContactNameRequired
 	}
 	return user.ValidateNames(tx, first, last)
 }
@@ -102,7 +102,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 	return &pb.RemoveContactResponse{}, count(tx, -1)
 }
 
-// beforeForgetRelation removes somebody who was erased.
+// beforeForgetRelation removes an erased user from the contacts.
 func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	key := pb.SavedContactKey{User: req.User}
 	if !user.Contacts.Has(tx, key) {
@@ -114,19 +114,20 @@ func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	return count(tx, -1)
 }
 
-// unlink takes the id of somebody who is no contact any more out of the address book: no erasure would find it there.
+// unlink removes a former contact's user ID from the address book, where a later erasure of that user
+// would miss it.
 func unlink(tx *entity.Tx, who uint64) {
 	if book, _ := books.Get(tx); book.GetImported() > 0 {
 		tx.Continue(&pb.UnlinkContactRequest{User: who})
 	}
 }
 
-// count changes the number of contacts. It returns an error if there would be too many.
+// count adjusts the contact counter. It returns an error if the result would exceed max_contacts.
 func count(tx *entity.Tx, by int) error {
 	book := books.Edit(tx)
 	n, most := int(book.Contacts)+by, maxContacts.Of(tx)
 	if by > 0 && n > most {
-		return entity.Errorf(entity.TooLarge, "you have %d contacts, which is the limit; remove somebody first", most)
+		return errTooManyContacts.With(most)
 	}
 	book.Contacts = uint32(n)
 	books.Put(tx, book)
@@ -146,7 +147,7 @@ func list(v *entity.View, req *pb.ListContactsRequest) (*pb.ListContactsResponse
 	return resp, nil
 }
 
-// check counts the contacts again, and verifies that nothing imported is left without consent.
+// check verifies the contact counters, and that no imported data remains without consent.
 func check(v *entity.View, report func(sentence string)) {
 	book, _ := books.Get(v)
 	n, found := 0, 0
@@ -157,10 +158,10 @@ func check(v *entity.View, report func(sentence string)) {
 	}
 	entries := imported.Count(v, nil)
 	if int(book.GetContacts()) != n || int(book.GetImported()) != entries {
-		report("the number of its contacts is wrong")
+		report("the contact counters do not match the stored contacts")
 	}
 	last := user.LastConsent(v, user.ImportContacts.Name)
 	if !last.GetGiven() && !book.GetClearing() && found+entries > 0 {
-		report("it has imported contacts without the user's consent")
+		report("imported contacts are stored without the user's consent")
 	}
 }

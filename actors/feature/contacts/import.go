@@ -15,33 +15,35 @@ const day = 24 * time.Hour
 
 var (
 	maxLookups = policy.NewInt("max_contact_lookups", 20_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
-		About: "bounds the phone numbers that a person can look for within 10 days, so that nobody can try all of them. 20,000: four full address books."})
+		About: "limits the phone numbers that a user can look up in 10 days, to prevent enumeration. The default allows four full address " +
+			"books."})
 	maxFirstLookups = policy.NewInt("max_first_contact_lookups", 2_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
-		About: "is the same limit for the first 7 days of an account, because accounts are created to try numbers. 2,000: more than most address books have."})
+		About: "limits the phone numbers that an account can look up in its first 7 days, to prevent enumeration with throwaway accounts. The " +
+			"default is larger than most address books."})
 	lookupInterval = policy.NewDuration("contact_search_interval", 12*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
-		About: "is how long after a search for somebody's contacts the next one begins, when one of their devices connects. 12 h: a search takes less than 0.1 ms of CPU time for each contact who is not here."})
+		About: "is the minimum time between retries of a user's unmatched contacts. A retry starts when one of the user's devices connects, " +
+			"and costs less than 0.1 ms of CPU time per unmatched contact."})
 )
 
 const (
-	// maxImported is the number of contacts in one request: about 60 KB of JSON.
+	// maxImported limits the contacts in one request, to about 60 KB of JSON.
 	maxImported = 500
-	// lookupWindow and firstDays are the times to which max_contact_lookups and
-	// max_first_contact_lookups apply.
+	// lookupWindow is the period of max_contact_lookups. Accounts younger than firstDays are also subject
+	// to max_first_contact_lookups.
 	lookupWindow = 10 * day
 	firstDays    = 7 * day
-	// pageRows is the number of rows that a Step reads of a long list, and pageNumbers the number of
-	// phone numbers that it looks for, so that other calls need not wait. Even the smallest policy
-	// allows both.
+	// pageRows limits the rows that one Step reads, and pageNumbers limits the phone numbers that it looks
+	// up, so that a long list does not delay other calls. Both fit within any policy's limits.
 	pageRows    = 400
 	pageNumbers = 100
-	// pageCleared is the number of contacts that a Step deletes. Each takes a tell and up to 30 rows.
+	// pageCleared limits the contacts that one Step deletes. Each costs one tell and up to 30 rows.
 	pageCleared = 50
 )
 
 var imported = entity.TableBy[pb.ImportedContactKey]()
 
-// importAll stores contacts, and looks for those that are new in another Step. So neither the
-// reply nor its time depends on who is here.
+// importAll stores address book entries. New numbers are looked up in a later Step, so that neither the
+// response nor its timing reveals which numbers are registered.
 func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContactsResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -49,13 +51,13 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	book := books.Edit(tx)
 	switch {
 	case !user.Consented(tx, user.ImportContacts):
-		return nil, entity.Errorf(entity.Denied, "you have not agreed that your contacts are stored; see Consents.Give")
+		return nil, errContactsConsentRequired
 	case len(req.Contacts) > maxImported:
-		return nil, entity.Errorf(entity.TooLarge, "at most %d contacts can be imported at a time", maxImported)
+		return nil, entity.ErrTooManyItems.With("contacts", maxImported)
 	case req.CallingCode != 0 && !phonenumber.IsCallingCode(req.CallingCode):
-		return nil, entity.Errorf(entity.Invalid, "no country has this calling code")
+		return nil, errInvalidCallingCode
 	case book.Clearing:
-		return nil, entity.Errorf(entity.Overloaded, "your earlier contacts are still being deleted; try again in a second")
+		return nil, errContactsBeingDeleted
 	}
 	var fresh []string
 	resp := &pb.ImportContactsResponse{}
@@ -93,7 +95,8 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	return resp, nil
 }
 
-// chargeLookups counts new numbers against the limits. Forgetting them does not give lookups back.
+// chargeLookups counts new numbers toward the lookup and import limits. Contacts.Forget does not refund
+// lookups.
 func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	account, _ := user.Accounts.Get(tx)
 	most, age := maxLookups.Of(tx), tx.Now().Sub(time.UnixMilli(account.GetCreatedAt()))
@@ -107,15 +110,15 @@ func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	book.Imported += uint32(fresh)
 	switch stored := maxContacts.Of(tx); {
 	case int(book.Lookups) > most:
-		return entity.Errorf(entity.TooLarge, "you have looked for too many phone numbers; try again in some days")
+		return errTooManyContactLookups
 	case int(book.Imported) > stored:
-		return entity.Errorf(entity.TooLarge, "at most %d contacts can be imported", stored)
+		return errTooManyImportedContacts.With(stored)
 	}
 	return nil
 }
 
-// lookUp looks for a page of numbers. Consent may have been withdrawn, and contacts may have been
-// forgotten, since it was told to.
+// lookUp matches one page of numbers to users. The user may have withdrawn consent or deleted the address
+// book since the call was queued.
 func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersResponse, error) {
 	resp := &pb.LookUpNumbersResponse{}
 	if !user.Consented(tx, user.ImportContacts) {
@@ -132,7 +135,7 @@ func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersRespo
 	}
 	found := false
 	for i, one := range entity.AskAll[*pb.FindNumberResponse](tx, each) {
-		if one.Err == nil && one.Reply.UserId != "" { // Who cannot be read now is looked for again later.
+		if one.Err == nil && one.Reply.UserId != "" { // Failed lookups are retried in the next search.
 			found = addMatch(tx, numbers[i], one.Reply.UserId, req.Numbers == nil) || found
 		}
 	}
@@ -145,8 +148,8 @@ func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersRespo
 	return resp, nil
 }
 
-// unmatchedNumbers returns the numbers of the next page of which nobody was found, and where the page
-// after it begins; empty: it is the last one.
+// unmatchedNumbers returns the next page of unmatched numbers and a cursor, which is empty after the last
+// page.
 func unmatchedNumbers(tx *entity.Tx, after string) (numbers []string, next string) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: after}) {
@@ -160,8 +163,8 @@ func unmatchedNumbers(tx *entity.Tx, after string) (numbers []string, next strin
 	return numbers, ""
 }
 
-// addMatch adds somebody who was found to the contacts, and reports whether that has changed them.
-// later means that an earlier search has not found them.
+// addMatch adds a matched user to the contacts, and reports whether the list changed. later is true if the
+// match came from a retry rather than from the initial import.
 func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 	key := pb.ImportedContactKey{Number: number}
 	row := imported.Edit(tx, key)
@@ -171,7 +174,7 @@ func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 	row.UserId = id
 	imported.Put(tx, key, row)
 	contact := pb.SavedContactKey{User: entity.UserNumber(tx.Self().Tenant, id)}
-	if user.Contacts.Has(tx, contact) || count(tx, 1) != nil { // They stay as they are, or there are too many.
+	if user.Contacts.Has(tx, contact) || count(tx, 1) != nil { // Already a contact, or the list is full.
 		return false
 	}
 	user.Contacts.Put(tx, contact, &pb.SavedContact{
@@ -181,8 +184,8 @@ func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 	return true
 }
 
-// unlinkContact forgets who had a number, after they were erased or removed. The number finds nobody else: its next account may be
-// that of somebody who was blocked, or of a stranger.
+// unlinkContact clears the address book entries that matched an erased or removed contact. They are never
+// matched again, because the number's next account could belong to a blocked user or a stranger.
 func unlinkContact(tx *entity.Tx, req *pb.UnlinkContactRequest) (*pb.UnlinkContactResponse, error) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
@@ -197,8 +200,8 @@ func unlinkContact(tx *entity.Tx, req *pb.UnlinkContactRequest) (*pb.UnlinkConta
 	return &pb.UnlinkContactResponse{}, nil
 }
 
-// rename gives the name in the address book to somebody who was found, unless the user has given
-// them another one.
+// rename copies an address book entry's name to the matched contact, unless the user named the contact
+// manually.
 func rename(tx *entity.Tx, row *pb.ImportedContact) {
 	if row.UserId == "" {
 		return
@@ -228,7 +231,7 @@ func onConsentWithdrawn(tx *entity.Tx, e *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// forgetAll deletes the address book at once, and then the contacts that were found with it.
+// forgetAll deletes the address book, and starts deleting the contacts that were added from it.
 func forgetAll(tx *entity.Tx) {
 	book := books.Edit(tx)
 	if book.Imported == 0 || book.Clearing {
@@ -240,7 +243,7 @@ func forgetAll(tx *entity.Tx) {
 	tx.Continue(&pb.ClearContactsRequest{})
 }
 
-// clear deletes a page of the contacts that were found. Nothing is imported meanwhile.
+// clear deletes one page of imported contacts. Imports are rejected until the last page is done.
 func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsResponse, error) {
 	var gone []pb.SavedContactKey
 	rows, last := 0, uint64(0)

@@ -13,17 +13,18 @@ import (
 	"kith/actors/user"
 )
 
-// foundAfter hides when exactly somebody has signed up.
+// foundAfter hides the exact time at which a user signed up.
 var foundAfter = policy.NewDuration("contact_appears_within", 6*time.Hour, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
-	About: "is the longest time until others can find somebody by a phone number that is new here. The time is random, so that nobody learns when they signed up."})
+	About: "is the maximum delay before a user can be found by a newly registered phone number. The delay is random, to hide when the " +
+		"user signed up."})
 
 var (
 	ownNumber = entity.OneRow[pb.OwnNumber]()
 	holders   = entity.OneRow[pb.NumberHolder]()
 )
 
-// beforeConnectDevice runs when a device connects: it takes the phone number from the token, and looks for
-// contacts again if the last time was long ago. If the device is refused, nothing of it happens.
+// beforeConnectDevice records the phone number in the device's token, and retries unmatched contacts if
+// contact_search_interval has passed. Both are rolled back if the device is rejected.
 func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
 		recordVerifiedNumber(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
@@ -39,7 +40,7 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	return nil
 }
 
-// onCredentialsChanged takes the phone number from the credentials of somebody who signs in here.
+// onCredentialsChanged records the phone number of a user who uses the built-in sign-in.
 func onCredentialsChanged(tx *entity.Tx, _ *pb.CredentialsChanged) error {
 	if user.Credentials.Has(tx) {
 		old, _ := ownNumber.Get(tx)
@@ -48,15 +49,15 @@ func onCredentialsChanged(tx *entity.Tx, _ *pb.CredentialsChanged) error {
 	return nil
 }
 
-// recordVerifiedNumber notes that a token has a phone number. Only a newer token than the last one counts, because
-// other devices may still have one with an earlier number.
+// recordVerifiedNumber records the phone number from a token. It ignores tokens that are not newer than
+// the last one recorded, because other devices may hold tokens with a previous number.
 func recordVerifiedNumber(tx *entity.Tx, number string, issued int64) {
 	old, _ := ownNumber.Get(tx)
 	if issued <= old.GetIssuedAt() || number == old.GetNumber() {
 		return
 	}
 	account, _ := user.Accounts.Get(tx)
-	me := cmp.Or(account.GetUserId(), tx.Caller().User) // The caller may be who has taken the number.
+	me := cmp.Or(account.GetUserId(), tx.Caller().User) // The caller may be the number's new owner rather than this user.
 	if old.GetNumber() != "" {
 		tx.Tell(entity.Name(tx.Self().Tenant, old.Number), &pb.ClaimNumberRequest{Number: old.Number, UserId: me})
 	}
@@ -66,7 +67,7 @@ func recordVerifiedNumber(tx *entity.Tx, number string, issued int64) {
 	}
 }
 
-// replaceOwn gives the user another number, or none, and takes the old one out of their profile.
+// replaceOwn sets or clears the user's phone number, and removes the old number from their profile.
 func replaceOwn(tx *entity.Tx, number string, issued int64) {
 	ownNumber.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
 	if p := user.Profiles.Edit(tx); p.PhoneNumber != "" {
@@ -76,20 +77,20 @@ func replaceOwn(tx *entity.Tx, number string, issued int64) {
 	}
 }
 
-// beforeChangeProfile keeps people from showing a number that is not theirs.
+// beforeChangeProfile prevents users from showing a phone number that they have not verified.
 func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	if req.GetPhoneNumber() == "" {
 		return nil
 	}
 	own, _ := ownNumber.Get(tx)
 	if digits, ok := phonenumber.Parse(req.GetPhoneNumber()); !ok || tx.HashPhone(digits) != own.GetNumber() {
-		return entity.Errorf(entity.Invalid, "you can show only the number with which you sign in; begin it with + and the country")
+		return errProfilePhoneNotVerified
 	}
 	return nil
 }
 
-// claimNumber runs on the entity of the number. Numbers are given to other people after a while, so it
-// belongs to whoever has the newest token with it.
+// claimNumber runs on the phone number's entity. Carriers reassign numbers, so the user with the most
+// recently issued token wins.
 func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResponse, error) {
 	resp := &pb.ClaimNumberResponse{}
 	old, held := holders.Get(tx)
@@ -117,7 +118,7 @@ func claimNumber(tx *entity.Tx, req *pb.ClaimNumberRequest) (*pb.ClaimNumberResp
 	return resp, nil
 }
 
-// onAccountErased gives up the phone number of an erased person.
+// onAccountErased releases an erased user's phone number.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if own, _ := ownNumber.Get(tx); own.GetNumber() != "" {
 		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, own.Number))
@@ -127,13 +128,13 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 
 func numberLost(tx *entity.Tx, req *pb.NumberLostRequest) (*pb.NumberLostResponse, error) {
 	if old, _ := ownNumber.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
-		replaceOwn(tx, "", old.IssuedAt) // The same token must not claim it again.
+		replaceOwn(tx, "", old.IssuedAt) // Keep IssuedAt, so that the same token cannot claim the number again.
 	}
 	return &pb.NumberLostResponse{}, nil
 }
 
-// find runs on the entity of a number. If nobody has it, it asks an entity that does not exist, so
-// that this takes as long as for somebody who does not want to be found.
+// find runs on a phone number's entity. For an unregistered number it queries a nonexistent user, so that
+// timing does not distinguish unregistered numbers from hidden ones.
 func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, error) {
 	who := req.Number
 	if holder, ok := holders.Get(v); ok && holder.From <= v.Now().UnixMilli() {
@@ -146,7 +147,7 @@ func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, er
 	return &pb.FindNumberResponse{UserId: who}, nil
 }
 
-// mayFind runs on the entity of whoever has a number.
+// mayFind runs on the user who owns the phone number.
 func mayFind(v *entity.View, req *pb.MayFindNumberRequest) (*pb.MayFindNumberResponse, error) {
 	saved := imported.Has(v, pb.ImportedContactKey{Number: req.OwnNumber})
 	may := user.May(v, user.Requester{Caller: v.Caller(), Saved: saved}, pb.PrivacyAction_FIND_BY_NUMBER)

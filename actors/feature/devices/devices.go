@@ -13,7 +13,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of users and their devices.
+// Feature registers the user entity kind and the Devices service.
 var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.Kind(pb.Kind_USER, user.Kind),
 	entity.Verify(pb.Kind_USER, user.Check),
@@ -25,13 +25,14 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.After(onAccountErased),
 }}
 
-// This key is used by the table of devices.
+// The Device table refers to this policy key by name.
 var _ = policy.NewDuration("device_ttl", 365*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1095 * day,
 	Profiles: map[string]time.Duration{"baba": 90 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1095 * day}, "baba": {30 * day, 90 * day}, "chatters": {30 * day, 365 * day},
 	},
-	About: "is how long a device that no longer connects stays in its user's list. 1 year; 90 d in baba, which promises that for all such data."})
+	About: "is how long an inactive device stays in its user's device list. The baba profile promises to keep such data for at most 90 " +
+		"days."})
 
 const day = 24 * time.Hour
 
@@ -42,7 +43,7 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 		return nil, err
 	}
 	if account, _ := user.Accounts.Get(tx); req.OwnToken && account.GetCreatedAt() == 0 {
-		return nil, user.ErrNotSignedIn // A backup from before their sign-up was restored.
+		return nil, user.ErrNotSignedIn // The store was restored from a backup that predates the account.
 	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -53,7 +54,8 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 	return register(tx, req)
 }
 
-// onSignedIn lists a device as soon as it has tokens, so that it can be signed out.
+// onSignedIn registers a device as soon as it receives tokens, so that it can be signed out before it
+// connects.
 func onSignedIn(tx *entity.Tx, in *pb.SignedIn) error {
 	_, err := register(tx, &pb.ConnectDeviceRequest{Model: in.Model, Os: in.Os, App: in.App})
 	return err
@@ -67,7 +69,7 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx)}, nil
+	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx).Proto()}, nil
 }
 
 func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsResponse, error) {

@@ -14,23 +14,25 @@ import (
 var (
 	maxDevices = policy.NewInt("max_devices", 32, policy.Setting[int]{Unit: "devices", Min: 1, Max: 1000,
 		Profiles: map[string]int{"bench": 1000},
-		About:    "bounds the number of devices in a user's list."})
+		About:    "limits the number of devices per user."})
 	maxPerPlatform = policy.NewInt("max_devices_per_platform", 0, policy.Setting[int]{Unit: "devices", Min: 0, Max: 1000,
 		Profiles: map[string]int{"easemob": 4},
-		About:    "bounds the devices of a user that name the same operating system; 0: only max_devices applies. easemob: 4, as in Easemob."})
+		About:    "limits how many of a user's devices can have the same operating system. Zero means that only max_devices applies."})
 	refuseNewest = policy.NewBool("refuse_newest_device", false, policy.Setting[bool]{
-		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
+		About: "rejects a new device that would exceed max_devices_per_platform. If false, the least recently connected device is signed out " +
+			"instead."})
 )
 
-// evictForDevice makes room for the caller's device, among those with its operating system and in the whole list.
-// A device that waits for trust may be a thief's. It takes nobody's place yet, and is extra if it needs one.
+// evictForDevice evicts other devices until the caller's fits within the per-platform and total limits. A
+// device that is not yet trusted may belong to an attacker, so it evicts nothing and is reported as extra
+// instead.
 func evictForDevice(tx *entity.Tx, os string) (extra bool, err error) {
 	mine, listed := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
 	kind, placed := platform(cmp.Or(os, mine.GetOs())), listed && !mine.Extra
 	if most := maxPerPlatform.Of(tx); most != 0 && kind != "" && !(placed && kind == platform(mine.Os)) {
 		for _, id := range evictionCandidates(tx, most, kind) {
 			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {
-				return false, entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
+				return false, errTooManyDevices.With(most)
 			}
 			if user.DeviceOnProbation(tx, tx.Caller().Device) {
 				return true, nil
@@ -50,7 +52,8 @@ func evictForDevice(tx *entity.Tx, os string) (extra bool, err error) {
 	return false, nil
 }
 
-// forget deletes a device from the list. One with a refresh token cannot come back, so it is signed out.
+// forget removes a device from the list. A refresh token does not work without the device's row, so a
+// device that has one is signed out.
 func forget(tx *entity.Tx, id string) {
 	key := pb.DeviceKey{Device: id}
 	if d, _ := user.Devices.Get(tx, key); d.Login != nil {
@@ -61,7 +64,7 @@ func forget(tx *entity.Tx, id string) {
 	tx.Emit(&pb.DeviceForgotten{DeviceId: id})
 }
 
-// platform returns an operating system without its version.
+// platform returns the lowercase name of an operating system, without its version.
 func platform(os string) string {
 	name, _, _ := strings.Cut(strings.TrimSpace(os), " ")
 	return strings.ToLower(name)
@@ -71,8 +74,9 @@ func replace(tx *entity.Tx, id string) {
 	user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Replaced: true}, pb.SecurityEntry_SIGNED_OUT)
 }
 
-// evictionCandidates returns the devices of a platform ("": of all) that have to go so that the caller's fits: those
-// that have not connected for the longest time. Extra ones have no place that they could give.
+// evictionCandidates returns the least recently connected devices that must be evicted to make room for
+// the caller's. It considers only the given platform, or all platforms if that is empty. Extra devices
+// occupy no slot and are skipped.
 func evictionCandidates(tx *entity.Tx, most int, of string) (ids []string) {
 	connectedAt := map[string]int64{}
 	for key, d := range user.Devices.Scan(tx, nil) {
@@ -80,7 +84,7 @@ func evictionCandidates(tx *entity.Tx, most int, of string) (ids []string) {
 			continue
 		}
 		ids = append(ids, key.Device)
-		if d.ConnectedAt <= tx.Now().UnixMilli() { // Otherwise the clock was ahead, so the real time is not known.
+		if d.ConnectedAt <= tx.Now().UnixMilli() { // A time in the future is unreliable, so such a device sorts first.
 			connectedAt[key.Device] = d.ConnectedAt
 		}
 	}

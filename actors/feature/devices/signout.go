@@ -8,17 +8,16 @@ import (
 	"kith/actors/user"
 )
 
-// Tokens may be signed by the app's own server, so Kith cannot withdraw them. Instead, it stores
-// when a device was signed out, and refuses tokens of that device that were issued up to that
-// second. Such tokens are called revoked. The gateway calls Devices.Connect before a device can
-// do anything. The unit is seconds because most tokens contain their issue time in seconds.
+// An app's backend may sign its own tokens, so Kith cannot revoke them individually. Instead, it stores
+// when a device was signed out, and Devices.Connect rejects that device's tokens if they were issued at or
+// before that time. Times are in seconds, to match the iat claim.
 
 // freshTokenSeconds is the maximum age, in seconds, of a token that was issued for the current
 // connection.
 const freshTokenSeconds = 60
 
-// signOut makes all tokens invalid that a device has now. The gateway receives the event, and
-// closes the connections of the device.
+// signOut revokes a device's current tokens. The gateway closes the device's connections when it receives
+// the event.
 func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
@@ -28,24 +27,24 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	}
 	dead, me := user.SignedOut.Edit(tx), tx.Caller().Device
 	if tx.Caller().Key() == "" && user.RevokedThrough(dead, me) != 0 && !user.Devices.Has(tx, pb.DeviceKey{Device: me}) {
-		return nil, user.ErrNotSignedIn // It sent this request before its connection was closed.
+		return nil, user.ErrNotSignedIn // The caller is signed out, but its connection was still open.
 	}
 	resp := &pb.SignOutDeviceResponse{}
 	switch id := req.GetDeviceId(); {
 	case req.GetAllOthers():
 		resp.DeviceIds = user.SignOutOthers(tx)
 	case id == "":
-		return nil, entity.Errorf(entity.Invalid, "name the device: set device_id to an id from Devices.List, or set all_others")
+		return nil, entity.ErrFieldRequired.With("device_id or all_others")
 	case !user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Voluntary: id == me}, pb.SecurityEntry_SIGNED_OUT):
-		return nil, entity.Errorf(entity.NotFound, "this device is not signed in; Devices.List returns the devices that are")
+		return nil, errDeviceNotFound
 	default:
 		resp.DeviceIds = []string{id}
 	}
 	return resp, nil
 }
 
-// onAccountErased makes all tokens invalid that the user has. The gateway receives the event, and closes the
-// connections of all devices.
+// onAccountErased revokes all of the user's tokens. The gateway closes their connections when it receives
+// the event.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	dead := user.SignedOut.Edit(tx)
 	mine, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
@@ -70,16 +69,16 @@ func requireUnrevoked(tx *entity.Tx, issued int64) error {
 	case issued == 0 && now > last+life+leeway:
 		return nil // All tokens from before the sign-out have expired.
 	case issued == 0:
-		return entity.Errorf(entity.Unauthorized, "this device was signed out, and its token has no claim iat to show that it was issued later")
+		return errTokenIssueTimeRequired
 	case last > now+leeway && max(issued-now, now-issued) <= freshTokenSeconds:
-		// The server's clock was ahead when the device was signed out. This token was issued
-		// just now, so it cannot be older.
+		// The server's clock was ahead when the device was signed out. This token was just issued, so it
+		// must be newer than the sign-out.
 		dead = user.SignedOut.Edit(tx)
 		user.SetRevokedThrough(dead, me, issued-1)
 		user.SignedOut.Put(tx, dead)
 		return nil
 	case now <= last+leeway && issued >= last-leeway:
-		return entity.Errorf(entity.Expired, "this device was signed out a moment ago; connect again with a new token")
+		return errDeviceRecentlySignedOut
 	}
 	return user.ErrNotSignedIn
 }

@@ -14,7 +14,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of friends.
+// Feature registers the Friends service and its hooks.
 var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	entity.Query(rulesOf),
 	entity.Command(setRules),
@@ -52,22 +52,22 @@ const day = 24 * time.Hour
 
 var (
 	maxFriends = policy.NewInt("max_friends", 3000, policy.Setting[int]{Unit: "people", Min: 1, Max: 5000,
-		About: "bounds the friends of a person. 3,000: as in Easemob and Tencent."})
+		About: "limits the number of friends per user. The default matches Easemob and Tencent."})
 	maxAsked = policy.NewInt("max_friend_requests", 20, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
-		About: "bounds the friend requests that a person can send within 24 hours. 20: more than anybody meets in a day."})
+		About: "limits the friend requests that a user can send in 24 hours."})
 	maxPending = policy.NewInt("max_friend_requests_pending", 100, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
-		About: "bounds the friend requests of a person that nobody has answered."})
+		About: "limits how many unanswered outgoing friend requests a user can have."})
 	requestTTL = policy.NewDuration("friend_request_ttl", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
-		About: "is how long a friend request can be answered. 7 d: who has not answered then does not want to."})
+		About: "is how long an unanswered friend request lasts before it expires."})
 )
 
 const (
-	// maxWrong is the number of wrong answers to one person within 24 hours.
+	// maxWrong limits a sender's wrong attempts at one user's questions in 24 hours.
 	maxWrong = 3
-	// maxReceived is the number of requests that somebody can have received. Others are not
-	// delivered. 1,000: nobody reads more, and a list can still be read in one Step.
+	// maxReceived limits a user's incoming requests, so that one Step can read them all. Further requests
+	// are dropped.
 	maxReceived = 1000
-	// maxTextChars bounds a question, an answer and the text of a request, in code points.
+	// maxTextChars limits the length of a question, an answer or a request's text, in code points.
 	maxTextChars = 100
 	maxQuestions = 3
 )
@@ -116,7 +116,7 @@ func listRequests(v *entity.View, req *pb.ListFriendRequestsRequest) (*pb.ListFr
 // isPending reports whether a request can still be answered.
 func isPending(p *pb.PendingFriend, now time.Time) bool { return p.GetUntil() > now.UnixMilli() }
 
-// checkUser verifies that nobody is blocked and still a friend.
+// checkUser verifies that no friend is blocked or has a pending request.
 func checkUser(v *entity.View, report func(sentence string)) {
 	for key, f := range user.Friends.Scan(v, nil) {
 		if user.HasBlocked(v, v.Person(f.UserId)) {
@@ -128,7 +128,7 @@ func checkUser(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// checkPair verifies that both or neither of two people are friends.
+// checkPair verifies that a friendship is mutual, and that neither friend has blocked the other.
 func checkPair(v *entity.View, report func(sentence string)) {
 	var all []*pb.FriendSide
 	for _, side := range sides.Scan(v, nil) {
@@ -137,8 +137,8 @@ func checkPair(v *entity.View, report func(sentence string)) {
 	switch {
 	case len(all) == 0, len(all) == 1 && all[0].FriendSince == 0:
 	case len(all) != 2 || all[0].FriendSince != all[1].FriendSince:
-		report("only one of two people is a friend of the other")
+		report("the friendship is not mutual")
 	case all[0].FriendSince != 0 && (all[0].Blocks || all[1].Blocks):
-		report("two people are friends, and one has blocked the other")
+		report("one friend has blocked the other")
 	}
 }

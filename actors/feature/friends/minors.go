@@ -6,15 +6,15 @@ import (
 	"kith/actors/user"
 )
 
-// An adult stranger cannot become the friend of a minor. This file ends what began while one of the two
-// had a wrong age.
+// Adult strangers cannot send friend requests to minors. This file ends the requests and friendships that
+// were possible only because one user's age was wrong.
 
-// reviewBatch is the number of friends or requests that one Step looks at.
+// reviewBatch is the number of friends or requests that one Step rechecks.
 const reviewBatch = 100
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if chosen := rules.Edit(tx); autoAccepts(chosen.Rule) && user.IsUnder16(tx) {
-		requireApproval(chosen) // It is stored, so that the old rule does not return at 16.
+		requireApproval(chosen) // Store the change, so that the old rule does not come back at age 16.
 		rules.Put(tx, chosen)
 		tx.Emit(&pb.FriendRulesChanged{})
 	}
@@ -24,7 +24,8 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	return nil
 }
 
-// review names the people of a page of the requests, and after the last one the friends.
+// review triggers Recheck for one page of users. It pages through the pending requests first, then the
+// friends.
 func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
@@ -45,7 +46,8 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 	return &pb.ReviewFriendsResponse{}, nil
 }
 
-// beforeRecheck ends friendships and requests. A minor may ask anybody, if they know whom they ask.
+// beforeRecheck ends the friendships and requests that fail the recheck. A minor's own outgoing request is
+// kept, unless its recipient gave a false age.
 func beforeRecheck(tx *entity.Tx, req *pb.RecheckRequest) error {
 	for _, id := range user.FailingRecheck(tx, req, pb.PrivacyAction_SEND_MESSAGE) {
 		other := tx.Person(id)

@@ -6,15 +6,14 @@ import (
 	"kith/actors/user"
 )
 
-// decide runs on the entity of the pair, which learns everything that one of the two decides
-// about the other. It tells both of each change.
+// decide applies one user's action on the pair's entity, and notifies the affected users.
 func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendResponse, error) {
 	p := pairOf(tx, req.By, req.About)
 	me, other, now := p.me, p.other, tx.Now().UnixMilli()
 	switch req.Decision {
 	case pb.DecideFriendRequest_ASK, pb.DecideFriendRequest_JOIN:
 		switch {
-		case me.Blocks || other.Blocks || me.FriendSince != 0: // A blocked person believes that they have asked.
+		case me.Blocks || other.Blocks || me.FriendSince != 0: // To a blocked sender, the request appears pending.
 		case req.Decision == pb.DecideFriendRequest_JOIN || other.AskedUntil > now:
 			p.befriend()
 		default:
@@ -24,12 +23,12 @@ func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendRespons
 			}
 		}
 	case pb.DecideFriendRequest_ACCEPT:
-		if other.AskedUntil != 0 { // Otherwise it was withdrawn meanwhile.
+		if other.AskedUntil != 0 { // Zero if the request was just withdrawn.
 			p.befriend()
 		}
 	case pb.DecideFriendRequest_DECLINE:
 		other.QuietUntil = other.AskedUntil
-		if me.FriendSince != 0 { // Both had asked, and the user had not heard yet what came of it.
+		if me.FriendSince != 0 { // The decline raced with mutual requests that made them friends.
 			p.unfriend()
 		}
 	case pb.DecideFriendRequest_WITHDRAW, pb.DecideFriendRequest_REMOVE:
@@ -44,8 +43,7 @@ func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendRespons
 	return &pb.DecideFriendResponse{}, nil
 }
 
-// A pair has what two people have decided about each other: the one who decides now, and the
-// other.
+// A pair holds both sides of a friendship. The field me is the acting user's side.
 type pair struct {
 	*entity.Tx
 	me, other *pb.FriendSide
@@ -60,7 +58,7 @@ func pairOf(tx *entity.Tx, me, other string) pair {
 	return pair{tx, side(me), side(other)}
 }
 
-// put stores both sides, but nothing about somebody who has not heard anything of the other.
+// put stores each side, or deletes it if it has no state worth keeping.
 func (p pair) put() {
 	for _, s := range [][2]*pb.FriendSide{{p.me, p.other}, {p.other, p.me}} {
 		key := pb.FriendSideKey{User: entity.UserNumber(p.Self().Tenant, s[0].UserId)}
@@ -72,7 +70,7 @@ func (p pair) put() {
 	}
 }
 
-// beforeForgetPerson ends what somebody has with an erased person.
+// beforeForgetPerson ends an erased user's friendship or pending request, and notifies the other user.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	erased, known := sides.Get(tx, pb.FriendSideKey{User: req.User})
 	if !known {
@@ -89,7 +87,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// befriend makes the two friends, unless one has blocked the other.
+// befriend creates the friendship, unless either user has blocked the other.
 func (p pair) befriend() {
 	if p.me.Blocks || p.other.Blocks || p.me.FriendSince != 0 {
 		return
@@ -101,7 +99,7 @@ func (p pair) befriend() {
 	p.tell(p.other.UserId, p.me.UserId, pb.FriendChanged_FRIEND, nil)
 }
 
-// unfriend ends a friendship, and the request of the one who decides.
+// unfriend ends the friendship and cancels the acting user's request.
 func (p pair) unfriend() {
 	if p.me.FriendSince != 0 {
 		p.tell(p.me.UserId, p.other.UserId, pb.FriendChanged_NO_FRIEND, nil)
@@ -116,8 +114,8 @@ func (p pair) tell(to, about string, state pb.FriendChanged_State, request *pb.P
 	p.Tell(entity.User(p.Self().Tenant, to), &pb.SyncFriendStateRequest{UserId: to, OtherId: about, State: state, Request: request})
 }
 
-// syncState runs on the entity of one of the two. The user may have decided something else meanwhile;
-// then the pair has not heard of it yet, and will tell them again.
+// syncState applies the pair's state to one user's lists. If it races with a newer action by that user,
+// the pair sends another update after processing that action.
 func syncState(tx *entity.Tx, req *pb.SyncFriendStateRequest) (*pb.SyncFriendStateResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
@@ -152,7 +150,7 @@ func syncState(tx *entity.Tx, req *pb.SyncFriendStateRequest) (*pb.SyncFriendSta
 	return resp, nil
 }
 
-// inboxFull reports whether the user has received so many requests that no other can be stored.
+// inboxFull reports whether the user has reached the limit of incoming requests.
 func inboxFull(tx *entity.Tx) bool {
 	n := 0
 	for _, p := range pending.Scan(tx, nil) {

@@ -23,9 +23,9 @@ func sendRequest(tx *entity.Tx, req *pb.SendFriendRequest) (*pb.SendFriendRespon
 	known, _ := pending.Get(tx, pb.PendingFriendKey{User: other.Number})
 	switch alive := isPending(known, tx.Now()); {
 	case user.HasBlocked(tx, other):
-		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them first")
+		return nil, errFriendRequestToBlockedUser
 	case user.IsFriend(tx, other) || alive && known.Sent:
-		return &pb.SendFriendResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SendFriendResponse{}, nil
 	case alive:
 		return &pb.SendFriendResponse{}, agree(tx, other)
 	}
@@ -44,7 +44,7 @@ func sendRequest(tx *entity.Tx, req *pb.SendFriendRequest) (*pb.SendFriendRespon
 	return &pb.SendFriendResponse{}, nil
 }
 
-// send stores a request and passes it on to the pair.
+// send stores an outgoing request and forwards it to the pair's entity.
 func send(tx *entity.Tx, other entity.Caller, req *pb.SendFriendRequest, said *pb.ApplyFriendRulesResponse) {
 	until := tx.Now().Add(requestTTL.Of(tx)).UnixMilli()
 	putRequest(tx, other.Number, &pb.PendingFriend{UserId: other.User, Sent: true, At: tx.Now().UnixMilli(), Until: until, Text: req.Text})
@@ -66,7 +66,7 @@ func send(tx *entity.Tx, other entity.Caller, req *pb.SendFriendRequest, said *p
 	tellPair(tx, other.User, &pb.DecideFriendRequest{Decision: decision, Request: theirs})
 }
 
-// tellPair tells the pair what the user of this entity has decided.
+// tellPair sends this user's action to the pair's entity.
 func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 	account, _ := user.Accounts.Get(tx)
 	req.By, req.About = account.GetUserId(), other
@@ -74,9 +74,8 @@ func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.DirectNumber(req.By, other)), req)
 }
 
-// mayAsk returns an error if the user has asked too many people, has too many friends, or has
-// answered this person wrongly too often. It counts rows of this entity, so requests from several
-// devices at once cannot exceed the limits.
+// mayAsk enforces the sender's limits on wrong answers, daily requests, pending requests and friends. It
+// runs on the sender's entity, so concurrent requests from several devices cannot exceed them.
 func mayAsk(tx *entity.Tx, other entity.Caller) error {
 	made, wrong, open := 0, 0, 0
 	for _, a := range recentAttempts(tx) {
@@ -91,24 +90,24 @@ func mayAsk(tx *entity.Tx, other entity.Caller) error {
 	}
 	switch {
 	case wrong >= maxWrong:
-		return entity.Errorf(entity.TooLarge, "you have given this person %d wrong answers; try again tomorrow", wrong)
+		return errTooManyWrongFriendAnswers.With(wrong)
 	case made >= maxAsked.Of(tx):
-		return entity.Errorf(entity.TooLarge, "you have asked %d people within a day; try again tomorrow", made)
+		return errTooManyFriendRequests.With(made)
 	case open >= maxPending.Of(tx):
-		return entity.Errorf(entity.TooLarge, "%d people have not answered you yet; withdraw some of your requests first", open)
+		return errTooManyPendingFriendRequests.With(open)
 	}
 	return requireRoom(tx)
 }
 
 func requireRoom(v entity.Viewer) error {
 	if n := user.Friends.Count(v, nil); n >= maxFriends.Of(v) {
-		return entity.Errorf(entity.TooLarge, "you have %d friends, which is the limit; remove somebody first", n)
+		return errTooManyFriends.With(n)
 	}
 	return nil
 }
 
-// recentAttempts returns the attempts of the last 24 hours. After the server's clock was ahead, it leaves
-// out those of that time.
+// recentAttempts returns the attempts of the last 24 hours. It drops attempts dated in the future, which
+// were stored while the clock was ahead.
 func recentAttempts(tx *entity.Tx) []*pb.FriendAttempts_Attempt {
 	row := attempts.Edit(tx)
 	return slices.DeleteFunc(row.Attempts, func(a *pb.FriendAttempts_Attempt) bool {
@@ -124,27 +123,27 @@ func recordAttempt(tx *entity.Tx, other entity.Caller, wrong bool) {
 	tx.TellAt(nil, tx.Now().Add(day), &pb.ExpireFriendRequest{})
 }
 
-// putRequest stores a request until it ends.
+// putRequest stores a request and sets its expiry timer.
 func putRequest(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Put(tx, key, p)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(p.Until), &pb.ExpireFriendRequest{User: other})
 }
 
-// deleteRequest deletes a request, if there is one.
+// deleteRequest deletes a request and its expiry timer.
 func deleteRequest(tx *entity.Tx, other uint64) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFriendRequest{})
 }
 
-// expireRequest deletes a request that has ended, or the attempts of yesterday. There is no event: devices
-// know when a request ends.
+// expireRequest deletes an expired request, or attempts older than a day. It emits no event, because
+// clients already know the expiry time.
 func expireRequest(tx *entity.Tx, req *pb.ExpireFriendRequest) (*pb.ExpireFriendResponse, error) {
 	if req.User == 0 {
 		if left := recentAttempts(tx); len(left) == 0 {
 			attempts.Delete(tx)
-		} else { // The timer came early.
+		} else { // The timer fired early.
 			tx.TellAt(nil, time.UnixMilli(left[len(left)-1].At).Add(day), req)
 		}
 		return &pb.ExpireFriendResponse{}, nil
@@ -170,12 +169,13 @@ func accept(tx *entity.Tx, req *pb.AcceptFriendRequest) (*pb.AcceptFriendRespons
 	case user.IsFriend(tx, other):
 		return &pb.AcceptFriendResponse{}, nil
 	case p.GetSent() || !isPending(p, tx.Now()):
-		return nil, entity.Errorf(entity.NotFound, "there is no request from this person; they may have withdrawn it")
+		return nil, user.ErrRequestNotFound
 	}
 	return &pb.AcceptFriendResponse{}, agree(tx, other)
 }
 
-// agree accepts the request of somebody. It stays until the pair confirms the friendship.
+// agree accepts other's request. The request stays pending until the pair's entity confirms the
+// friendship.
 func agree(tx *entity.Tx, other entity.Caller) error {
 	if err := requireRoom(tx); err != nil {
 		return err
@@ -184,7 +184,7 @@ func agree(tx *entity.Tx, other entity.Caller) error {
 	return nil
 }
 
-// find returns the person whom a request is about, if the caller is the user.
+// find checks that the caller owns this account, and returns the other user with the given ID.
 func find(tx *entity.Tx, id string) (entity.Caller, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return entity.Caller{}, err
@@ -225,8 +225,8 @@ func remove(tx *entity.Tx, req *pb.RemoveFriendRequest) (*pb.RemoveFriendRespons
 	return &pb.RemoveFriendResponse{}, nil
 }
 
-// unfriend ends what is between the user and somebody else. The pair, which is told, ends it for the
-// other one.
+// unfriend deletes this user's side of a friendship or request. The pair's entity then updates the other
+// user.
 func unfriend(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decision) {
 	if user.IsFriend(tx, other) || pending.Has(tx, pb.PendingFriendKey{User: other.Number}) {
 		user.Friends.Delete(tx, pb.FriendKey{User: other.Number})
@@ -236,7 +236,8 @@ func unfriend(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Dec
 	tellPair(tx, other.User, &pb.DecideFriendRequest{Decision: why})
 }
 
-// onPersonBlocked tells the pair in any case: a request of the other one may be on its way.
+// onPersonBlocked always notifies the pair's entity, because a request from the blocked user may be in
+// flight.
 func onPersonBlocked(tx *entity.Tx, e *pb.PersonBlocked) error {
 	other, err := user.RequireOther(tx, e.UserId)
 	if err == nil {

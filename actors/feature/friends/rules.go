@@ -29,12 +29,11 @@ func rulesOf(v *entity.View, req *pb.FriendRulesRequest) (*pb.FriendRulesRespons
 	return resp, nil
 }
 
-// rulesFor returns the rules of the user of this entity, who must have this id, for the caller.
-// For somebody whom the user has blocked, the user has to confirm each request. These are never
-// delivered, so the user seems to be quiet.
+// rulesFor returns the user's rules as they apply to the caller. A blocked caller sees a rule that needs
+// approval, so their undelivered request simply looks unanswered.
 func rulesFor(v entity.Viewer, id string) (*pb.FriendRules, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != id {
-		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", id)
+		return nil, user.ErrNotFound.With(id)
 	}
 	chosen := rules.Edit(v)
 	if chosen.Rule == pb.FriendRules_RULE_UNSPECIFIED || user.HasBlocked(v, v.Caller()) {
@@ -61,11 +60,11 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 		return nil, err
 	}
 	if autoAccepts(req.Rule) && user.IsUnder16(tx) {
-		return nil, entity.Errorf(entity.Denied, "you have to confirm each friend until you are 16")
+		return nil, errFriendApprovalRequired
 	}
 	old, _ := rules.Get(tx)
 	if old.GetRule() == req.Rule && len(old.GetQuestions()) == 0 && len(req.Questions) == 0 {
-		return &pb.SetFriendRulesResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetFriendRulesResponse{}, nil
 	}
 	chosen := &pb.FriendRules{Rule: req.Rule, At: tx.Now().UnixMilli()}
 	for i, q := range req.Questions {
@@ -77,7 +76,7 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	}
 	rules.Put(tx, chosen)
 	for key, p := range pending.Scan(tx, nil) {
-		if len(p.Answers) > 0 { // They belong to the old questions.
+		if len(p.Answers) > 0 { // These answers were for the old questions.
 			p = p.CloneVT()
 			p.Answers = nil
 			pending.Put(tx, key, p)
@@ -87,7 +86,7 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	return &pb.SetFriendRulesResponse{}, nil
 }
 
-// autoAccepts reports whether a rule makes friends without asking the user.
+// autoAccepts reports whether rule accepts requests without the user's approval.
 func autoAccepts(rule pb.FriendRules_Rule) bool {
 	return rule == pb.FriendRules_AT_ONCE || rule == pb.FriendRules_ANSWER
 }
@@ -96,60 +95,60 @@ func validateRules(req *pb.SetFriendRulesRequest) error {
 	asks := req.Rule == pb.FriendRules_ANSWER || req.Rule == pb.FriendRules_REVIEW
 	switch {
 	case pb.FriendRules_Rule_name[int32(req.Rule)] == "":
-		return entity.Errorf(entity.Invalid, "there is no rule %d", req.Rule)
+		return entity.ErrFieldInvalid.With("rule", "must be AT_ONCE, CONFIRM, ANSWER, REVIEW or NEVER")
 	case asks && (len(req.Questions) == 0 || len(req.Questions) > maxQuestions):
-		return entity.Errorf(entity.Invalid, "this rule needs from 1 to %d questions", maxQuestions)
+		return errInvalidFriendQuestionCount.With(maxQuestions)
 	case !asks && len(req.Questions) > 0:
-		return entity.Errorf(entity.Invalid, "only the rules ANSWER and REVIEW have questions")
+		return entity.ErrFieldInvalid.With("questions", "must be empty unless rule is ANSWER or REVIEW")
 	}
 	for _, q := range req.Questions {
 		if err := validateText(q.Question, q.Answer); err != nil {
 			return err
 		}
 		if normalized(q.Question) == "" {
-			return entity.Errorf(entity.Invalid, "a question is empty")
+			return errFriendQuestionEmpty
 		}
 		if (req.Rule == pb.FriendRules_ANSWER) != (normalized(q.Answer) != "") {
-			return entity.Errorf(entity.Invalid, "each question needs its right answer for the rule ANSWER, and none for REVIEW")
+			return errInvalidFriendQuestionAnswer
 		}
 	}
 	return nil
 }
 
-// validateText checks texts that one person writes for another.
+// validateText validates questions, answers and request texts.
 func validateText(all ...string) error {
 	for _, text := range all {
 		if utf8.RuneCountInString(text) > maxTextChars {
-			return entity.Errorf(entity.TooLarge, "questions, answers and texts have at most %d characters each", maxTextChars)
+			return errFriendTextTooLong.With(maxTextChars)
 		}
 		if strings.ContainsFunc(text, unicode.IsControl) {
-			return entity.Errorf(entity.Invalid, "questions, answers and texts must not contain control characters")
+			return errInvalidFriendText
 		}
 	}
 	return nil
 }
 
-// applyRules runs on the entity of whoever is asked.
+// applyRules runs on the recipient of a friend request.
 func applyRules(v *entity.View, req *pb.ApplyFriendRulesRequest) (*pb.ApplyFriendRulesResponse, error) {
 	chosen, err := rulesFor(v, req.UserId)
 	if err != nil {
 		return nil, err
 	}
 	if chosen.Rule == pb.FriendRules_NEVER {
-		return nil, entity.Errorf(entity.Denied, "this person does not take friend requests")
+		return nil, errFriendRequestsDisabled
 	}
 	if len(req.Answers) != len(chosen.Questions) {
-		return nil, entity.Errorf(entity.Conflict, "this person asks %d questions; get them with Friends.Rules and answer each", len(chosen.Questions))
+		return nil, errFriendAnswersRequired.With(len(chosen.Questions))
 	}
 	resp := &pb.ApplyFriendRulesResponse{
-		Joins: autoAccepts(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
+		Joins: autoAccepts(chosen.Rule) && requireRoom(v) == nil, // If the friend list is full, the request stays pending.
 		Reads: chosen.Rule == pb.FriendRules_REVIEW,
 	}
 	who := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
 	resp.WithoutText = user.DecideContact(v, who, pb.PrivacyAction_SEND_MESSAGE) == user.ContactIgnored
 	resp.Unheard = resp.WithoutText && user.IsMinor(v) && !req.Minor
 	for i, q := range chosen.Questions {
-		// All answers are compared, so that the time does not tell which one is wrong.
+		// Compare every answer, so that timing does not reveal which one is wrong.
 		if chosen.Rule == pb.FriendRules_ANSWER && !hmac.Equal(hashAnswer(v, chosen.At, i, req.Answers[i]), q.Answer) {
 			resp.Wrong, resp.Joins = true, false
 		}
@@ -157,12 +156,11 @@ func applyRules(v *entity.View, req *pb.ApplyFriendRulesRequest) (*pb.ApplyFrien
 	return resp, nil
 }
 
-// answerRounds makes each guess take about a millisecond for somebody who has the server's disk,
-// and with it the key. Answers are short, so more would only delay them, and would take time from
-// the server.
+// answerRounds is the PBKDF2 iteration count, about 1 ms per guess. Answers are short enough for an
+// attacker with the disk to brute-force anyway, so more rounds would mostly cost server time.
 const answerRounds = 5000
 
-// hashAnswer hashes the answer to one of the user's questions, with the key of the store.
+// hashAnswer returns a salted hash of an answer, keyed with the store's secret.
 func hashAnswer(v entity.Viewer, at int64, question int, answer string) []byte {
 	salt := v.KeyedHash("salt of an answer", v.Self().String(), strconv.FormatInt(at, 10), strconv.Itoa(question))
 	sealed := v.KeyedHash("answer", string(salt), normalized(answer))
@@ -173,8 +171,8 @@ func hashAnswer(v entity.Viewer, at int64, question int, answer string) []byte {
 	return hash
 }
 
-// normalized returns a text as it is compared: without spaces, and without differences in case or
-// in how Unicode encodes the same characters.
+// normalized returns text in the form used for comparison: NFKC-normalized, case-folded and without
+// spaces.
 func normalized(text string) string {
 	text = strings.Join(strings.Fields(norm.NFKC.String(text)), "")
 	return norm.NFKC.String(cases.Fold().String(text))

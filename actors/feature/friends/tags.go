@@ -13,7 +13,7 @@ import (
 	"kith/actors/user"
 )
 
-// Tags have to fit beside a name on a screen.
+// These limits keep tags short enough to display next to a name.
 const (
 	maxTags     = 10
 	maxTagChars = 32 // Code points.
@@ -29,7 +29,7 @@ func tag(tx *entity.Tx, req *pb.TagFriendRequest) (*pb.TagFriendResponse, error)
 		return nil, err
 	}
 	if !user.IsFriend(tx, other) {
-		return nil, entity.Errorf(entity.NotFound, "this person is not your friend")
+		return nil, errFriendNotFound
 	}
 	key := pb.FriendKey{User: other.Number}
 	if f := user.Friends.Edit(tx, key); f.Starred != req.Starred || !slices.Equal(f.Tags, tags) {
@@ -40,17 +40,17 @@ func tag(tx *entity.Tx, req *pb.TagFriendRequest) (*pb.TagFriendResponse, error)
 	return &pb.TagFriendResponse{}, nil
 }
 
-// normalizeTags returns tags as they are stored: sorted, each once, and without spaces around them.
+// normalizeTags validates tags, and returns them trimmed, sorted and deduplicated.
 func normalizeTags(tags []string) (tidied []string, err error) {
 	if len(tags) > maxTags {
-		return nil, entity.Errorf(entity.TooLarge, "a friend can have at most %d tags", maxTags)
+		return nil, errTooManyFriendTags.With(maxTags)
 	}
 	for _, t := range tags {
 		switch t = norm.NFC.String(strings.TrimSpace(t)); {
 		case utf8.RuneCountInString(t) > maxTagChars:
-			return nil, entity.Errorf(entity.TooLarge, "a tag has at most %d characters", maxTagChars)
+			return nil, errFriendTagTooLong.With(maxTagChars)
 		case !strings.ContainsFunc(t, unicode.IsGraphic) || strings.ContainsFunc(t, unicode.IsControl):
-			return nil, entity.Errorf(entity.Invalid, "a tag must not be empty or contain control characters")
+			return nil, errInvalidFriendTag
 		}
 		tidied = append(tidied, t)
 	}

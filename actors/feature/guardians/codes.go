@@ -11,14 +11,14 @@ import (
 	"kith/actors/user"
 )
 
-// codeTTL is how long a code is valid. Three days: the guardian may be travelling.
+// codeTTL is how long a code is valid. It allows for a guardian who is traveling.
 const codeTTL = 3 * 24 * time.Hour
 
 var (
-	codes   = entity.OneRow[pb.GuardianCode]()    // Of a code: it leads to the minor.
-	ownCode = entity.OneRow[pb.OwnGuardianCode]() // Of the minor: it decides.
+	codes   = entity.OneRow[pb.GuardianCode]()    // On the code's entity; points to the minor.
+	ownCode = entity.OneRow[pb.OwnGuardianCode]() // On the minor's entity; the source of truth.
 
-	// The feature devices writes these tables.
+	// Package devices owns these tables.
 	devices   = entity.TableBy[pb.DeviceKey]()
 	signedOut = entity.OneRow[pb.SignedOut]()
 )
@@ -28,7 +28,7 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 		return nil, err
 	}
 	if !user.NeedsGuardian(tx) {
-		return nil, entity.Errorf(entity.Conflict, "you can use this server without a guardian")
+		return nil, errGuardianNotRequired
 	}
 	me, expires := tx.Caller(), validUntil(tx)
 	renews := req.Renew || expires == 0
@@ -44,8 +44,8 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	return &pb.InviteGuardianResponse{Code: code, ExpiresAt: expires}, nil
 }
 
-// validUntil returns when the user's code expires, or 0 if they have none. One that would last much longer than a code can is
-// from a clock that was ahead.
+// validUntil returns when the user's code expires, or 0 if they have no valid code. A code that expires
+// too far in the future was created while the clock was ahead, and is ignored.
 func validUntil(v entity.Viewer) int64 {
 	row, _ := ownCode.Get(v)
 	if left := time.UnixMilli(row.GetExpiresAt()).Sub(v.Now()); left <= 0 || left > codeTTL+time.Hour {
@@ -54,7 +54,7 @@ func validUntil(v entity.Viewer) int64 {
 	return row.ExpiresAt
 }
 
-// useCode ends the user's code, if it is the one that expires at a time, and reports whether it was.
+// useCode deletes the user's code if its expiry time matches, and reports whether it did.
 func useCode(tx *entity.Tx, expires int64) bool {
 	row, ok := ownCode.Get(tx)
 	if ok = ok && row.ExpiresAt == expires; ok {
@@ -63,14 +63,15 @@ func useCode(tx *entity.Tx, expires int64) bool {
 	return ok
 }
 
-// endCode ends the user's code, because somebody may have seen it whom they block, or who has a device that is signed out.
+// endCode invalidates the user's code after a block or a sign-out, because the blocked user or the
+// device's holder may have seen it.
 func endCode[E entity.Message](tx *entity.Tx, _ E) error {
 	useCode(tx, validUntil(tx))
 	return nil
 }
 
-// formatCode writes a number in characters that nobody confuses. Hyphens also keep codes apart from
-// usernames. There are 26 million million codes, and few are valid at a time.
+// formatCode encodes n as nine unambiguous characters, which gives about 26 trillion possible codes. The
+// hyphens distinguish codes from usernames.
 func formatCode(n uint64) string {
 	const alphabet = "23456789abcdefghjkmnpqrstuvwxyz"
 	var code []byte
@@ -89,17 +90,13 @@ func storeCode(tx *entity.Tx, req *pb.StoreGuardianCodeRequest) (*pb.StoreGuardi
 	return &pb.StoreGuardianCodeResponse{}, nil
 }
 
-// find returns the code of the entity, unless it has expired.
+// find returns this entity's invitation, or an error if it is missing or expired.
 func find(v entity.Viewer) (*pb.GuardianCode, error) {
 	code, ok := codes.Get(v)
 	if !ok || code.ExpiresAt <= v.Now().UnixMilli() {
-		return nil, errInvalidCode()
+		return nil, errGuardianCodeInvalid
 	}
 	return code, nil
-}
-
-func errInvalidCode() error {
-	return entity.Errorf(entity.NotFound, "this code is not valid, or was used already; ask for a new one")
 }
 
 func show(v *entity.View, _ *pb.ShowGuardianCodeRequest) (*pb.ShowGuardianCodeResponse, error) {
@@ -113,7 +110,7 @@ func show(v *entity.View, _ *pb.ShowGuardianCodeRequest) (*pb.ShowGuardianCodeRe
 	return &pb.ShowGuardianCodeResponse{UserId: code.UserId}, nil
 }
 
-// accept asks both sides, so that minors cannot be guardians, least of all their own.
+// accept checks both users, to ensure that the guardian is an adult and not the minor's second account.
 func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianResponse, error) {
 	code, err := find(tx)
 	if err != nil {
@@ -134,15 +131,15 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 	}
 	switch guardian, minor := answers[0].Reply, answers[1].Reply; {
 	case me.User == code.UserId:
-		return nil, entity.Errorf(entity.Denied, "somebody else has to be your guardian")
+		return nil, errCannotBeOwnGuardian
 	case !guardian.Adult:
-		return nil, entity.Errorf(entity.Denied, "only adults can be guardians")
+		return nil, errGuardianMustBeAdult
 	case guardian.UsesDevice || minor.UsesDevice || me.Device == code.DeviceId:
-		return nil, entity.Errorf(entity.Denied, "accept this on a device of your own, which the minor does not use")
+		return nil, errGuardianDeviceShared
 	case guardian.Full:
-		return nil, entity.Errorf(entity.TooLarge, "nobody can be the guardian of more than %d people", maxWards)
+		return nil, errTooManyWards.With(maxWards)
 	case !minor.NeedsGuardian:
-		return nil, entity.Errorf(entity.Conflict, "%s does not need a guardian any more", code.UserId)
+		return nil, errGuardianNoLongerRequired.With(code.UserId)
 	}
 	codes.Delete(tx)
 	tx.Tell(entity.User(me.Tenant, code.UserId), &pb.SetGuardianRequest{UserId: code.UserId, Purposes: req.Purposes, Begins: true, CodeExpiresAt: code.ExpiresAt})
@@ -151,9 +148,9 @@ func accept(tx *entity.Tx, req *pb.AcceptGuardianRequest) (*pb.AcceptGuardianRes
 
 // check runs on the guardian and on the minor.
 func check(v *entity.View, req *pb.CheckGuardianRequest) (*pb.CheckGuardianResponse, error) {
-	shutOut := user.Guardians.Has(v) && user.HasBlocked(v, v.Caller()) // Without a guardian, a minor could not end the block.
+	shutOut := user.Guardians.Has(v) && user.HasBlocked(v, v.Caller()) // Ignore blocks by a minor without a guardian, who cannot unblock anyone.
 	if req.CodeExpiresAt != 0 && (req.CodeExpiresAt != validUntil(v) || shutOut) {
-		return nil, errInvalidCode()
+		return nil, errGuardianCodeInvalid
 	}
 	age, _ := user.Ages.Get(v)
 	out, _ := signedOut.Get(v)

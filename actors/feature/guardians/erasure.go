@@ -6,7 +6,7 @@ import (
 	"kith/actors/user"
 )
 
-// onAccountErased tells the guardian and the wards of an erased person.
+// onAccountErased notifies an erased user's guardian and wards.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	t := tx.Self().Tenant
 	if g, ok := user.Guardians.Get(tx); ok {
@@ -18,8 +18,8 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// beforeForgetRelation ends what the user has with an erased person, as their guardian or as their ward.
-// A minor then needs another guardian.
+// beforeForgetRelation ends any guardianship between this user and an erased user. A minor whose guardian
+// was erased is restricted until they have a new one.
 func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	if key := (pb.GuardedMinorKey{User: req.User}); wards.Has(tx, key) {
 		wards.Delete(tx, key)

@@ -14,7 +14,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of guardians.
+// Feature registers the Guardians service and its hooks.
 var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Command(invite),
 	entity.Command(storeCode),
@@ -38,14 +38,14 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	Values: map[string][]string{"purposes": {"contacts"}},
 }}
 
-// maxWards is the number of minors that one person can be the guardian of. 20: a large family or
-// a group in a home, but not a business.
+// maxWards limits the minors per guardian. It is enough for a large family or a group home, but not for
+// selling approvals.
 const maxWards = 20
 
-// wards has the minors whose guardian the user is.
+// wards stores the minors for whom the user is the guardian.
 var wards = entity.TableBy[pb.GuardedMinorKey]()
 
-// setGuardian runs on the minor. The caller is the guardian, or somebody who was it.
+// setGuardian runs on the minor. It ignores stale requests, such as those from a former guardian.
 func setGuardian(tx *entity.Tx, req *pb.SetGuardianRequest) (*pb.SetGuardianResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
@@ -53,11 +53,11 @@ func setGuardian(tx *entity.Tx, req *pb.SetGuardianRequest) (*pb.SetGuardianResp
 	guardian := cmp.Or(req.GuardianId, tx.Caller().User)
 	old, _ := user.Guardians.Get(tx)
 	switch {
-	case req.Begins && !user.NeedsGuardian(tx): // They are older since they made the code.
+	case req.Begins && !user.NeedsGuardian(tx): // The minor became old enough after creating the code.
 		return &pb.SetGuardianResponse{}, nil
-	case req.Begins && !useCode(tx, req.CodeExpiresAt): // They have just ended it.
+	case req.Begins && !useCode(tx, req.CodeExpiresAt): // The code was just invalidated.
 		return &pb.SetGuardianResponse{}, nil
-	case !req.Begins && old.GetUserId() != guardian: // There is another guardian now.
+	case !req.Begins && old.GetUserId() != guardian: // The sender is no longer the guardian.
 		return &pb.SetGuardianResponse{}, nil
 	case req.Begins && old != nil && old.UserId != guardian:
 		release(tx, old.UserId, req.UserId)
@@ -71,8 +71,8 @@ func setGuardian(tx *entity.Tx, req *pb.SetGuardianRequest) (*pb.SetGuardianResp
 	return &pb.SetGuardianResponse{}, restrict(tx, req.Purposes)
 }
 
-// restrict ends all consents of the minor for other purposes than those that the guardian allows. If
-// there is no guardian any more, the minor cannot use the server.
+// restrict withdraws the minor's consent to everything except the given purposes. If the minor no longer
+// has a guardian, it also restricts the account.
 func restrict(tx *entity.Tx, purposes []string) error {
 	for _, p := range policy.Purposes() {
 		if slices.Contains(purposes, p.Name) {
@@ -89,7 +89,7 @@ func restrict(tx *entity.Tx, purposes []string) error {
 	return nil
 }
 
-// release tells somebody that they are not the guardian of the user any more.
+// release notifies a guardian's entity that the guardianship has ended.
 func release(tx *entity.Tx, guardian, minor string) {
 	tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.SetWardRequest{UserId: guardian, WardId: minor, Ends: true})
 }
@@ -107,7 +107,7 @@ func endIfOldEnough(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return nil
 }
 
-// resignIfMinor ends the guardianships of somebody who has turned out to be a minor.
+// resignIfMinor ends all guardianships held by a user who turns out to be a minor.
 func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if !user.IsMinor(tx) {
 		return nil
@@ -125,7 +125,8 @@ func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return nil
 }
 
-// recheckWards names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
+// recheckWards triggers Recheck for the wards of a guardian whose age was corrected. The guardianships are
+// kept, because ending them would lock the wards out.
 func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rechecked || user.IsMinor(tx) {
 		return nil
@@ -138,7 +139,7 @@ func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
 	return nil
 }
 
-// setWard runs on the guardian. Only the minor's entity sends it, so the last one is right.
+// setWard runs on the guardian. Only the minor's entity sends it, so updates arrive in order.
 func setWard(tx *entity.Tx, req *pb.SetWardRequest) (*pb.SetWardResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
@@ -181,7 +182,7 @@ func requireWard(tx *entity.Tx, id string) error {
 	}
 	row, _ := wards.Get(tx, pb.GuardedMinorKey{User: entity.UserNumber(tx.Self().Tenant, id)})
 	if id == "" || row.GetUserId() != id {
-		return entity.Errorf(entity.NotFound, "you are not the guardian of %s", id)
+		return errWardNotFound.With(id)
 	}
 	return nil
 }
@@ -190,7 +191,7 @@ func requireWard(tx *entity.Tx, id string) error {
 func validate(purposes []string) error {
 	for i, name := range purposes {
 		if _, ok := policy.PurposeOf(name); !ok || slices.Contains(purposes[:i], name) {
-			return entity.Errorf(entity.Invalid, "purposes must be different names from Consents.List")
+			return entity.ErrFieldInvalid.With("purposes", "must contain names from Consents.List, without duplicates")
 		}
 	}
 	return nil

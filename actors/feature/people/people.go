@@ -12,7 +12,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is people.
+// Feature registers the People service.
 var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(preview),
@@ -22,7 +22,7 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(quotaUsed),
 	entity.Command(spendQuota),
 }, SimHints: entity.SimHints{
-	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
+	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 }}
 
 func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error) {
@@ -30,7 +30,7 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 		return nil, err
 	}
 	if len(req.UserIds) > entity.MaxPeople {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be requested at a time", entity.MaxPeople)
+		return nil, entity.ErrTooManyItems.With("user_ids", entity.MaxPeople)
 	}
 	who := make([]user.CardQuery, len(req.UserIds))
 	for i, id := range req.UserIds {
@@ -39,7 +39,7 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 	resp := &pb.GetPeopleResponse{}
 	for i, one := range user.Cards(v, who) {
 		switch {
-		case one.Err != nil && one.Err.Code == entity.Damaged: // The others can be shown.
+		case one.Err != nil && one.Err.Code == entity.Damaged: // One corrupted user must not fail the whole request.
 			resp.People = append(resp.People, &pb.PersonItem{UserId: who[i].UserID})
 		case one.Err != nil:
 			return nil, one.Err
@@ -50,13 +50,13 @@ func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error
 	return resp, nil
 }
 
-// card runs on the person whom the caller wants to see.
+// card runs on the user whose card is requested.
 func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	if a := v.Policy().Assistant(req.UserId); a != nil {
 		return &pb.CardResponse{Person: &pb.PersonItem{UserId: a.UserId, FirstName: a.Name, Bio: a.About, MayWrite: true, MayInvite: true, Assistant: true}}, nil
 	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
-		return &pb.CardResponse{}, nil // Nobody, or another subject with the same number.
+		return &pb.CardResponse{}, nil // The user does not exist, or another ID hashes to the same number.
 	}
 	who := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || req.Direct && user.HasDirect(v, v.Caller())}
 	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.PrivacyAction) user.Decision { return user.May(v, who, act) })}, nil
@@ -68,7 +68,7 @@ func status(v *entity.View, req *pb.PersonStatusRequest) (*pb.PersonStatusRespon
 		other = v.Person(req.Towards)
 	}
 	resp := &pb.PersonStatusResponse{Blocks: user.HasBlocked(v, other), Suspended: user.IsSuspended(v), Minor: user.IsMinor(v)}
-	if v.Caller().Ref() == v.Self() { // Only their scheduled messages need it, so a mention does not read this row.
+	if v.Caller().Ref() == v.Self() { // Only the user's own scheduled messages need this row.
 		own, _ := user.Credentials.Get(v)
 		resp.ReclaimedAt, resp.ReclaimedBy = own.GetReclaimedAt(), own.GetReclaimedBy()
 	}
@@ -76,7 +76,6 @@ func status(v *entity.View, req *pb.PersonStatusRequest) (*pb.PersonStatusRespon
 	return resp, nil
 }
 
-// preview names the other person as Privacy.Explain does.
 func preview(v *entity.View, req *pb.PreviewPersonRequest) (*pb.PreviewPersonResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -88,7 +87,7 @@ func preview(v *entity.View, req *pb.PreviewPersonRequest) (*pb.PreviewPersonRes
 	return &pb.PreviewPersonResponse{Person: show(v, v.Caller().User, decide)}, nil
 }
 
-// show returns the user's card with what somebody may see and do.
+// show builds the user's card, including only what decide allows.
 func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Decision) *pb.PersonItem {
 	p, _ := user.Profiles.Get(v)
 	marked, _ := user.Marks.Get(v)
@@ -96,11 +95,11 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(),
 		MayWrite: decide(pb.PrivacyAction_SEND_MESSAGE).Allowed, MayInvite: decide(pb.PrivacyAction_INVITE).Allowed, Mark: marked.GetMark(),
 	}
-	if card.MayWrite { // Adults cannot find a minor by it. If strangers saw it, or saw only that of adults, that would tell who is one.
+	if card.MayWrite { // Hide all usernames from strangers; a failed username search would otherwise reveal a minor.
 		card.Username = p.GetUsername()
 	}
 	shown := func(said string, act pb.PrivacyAction) string {
-		if said == "" || !decide(act).Allowed { // Most people leave most of it empty, so this saves rows.
+		if said == "" || !decide(act).Allowed { // Most fields are empty, so skip reading their privacy rules.
 			return ""
 		}
 		return said
@@ -113,7 +112,7 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 	seen, _ := user.LastSeen.Get(v)
 	card.Presence = &pb.PersonPresence{Online: v.Online(), LastSeen: seen.GetAt(), Status: seen.GetStatus()}
 	if d := decide(pb.PrivacyAction_SEE_PRESENCE); !d.Allowed {
-		if d.Since != 0 && (v.Online() || seen.GetAt() > d.Since) { // As if the user had never come back since the block, so that nothing shows it.
+		if d.Since != 0 && (v.Online() || seen.GetAt() > d.Since) { // To hide a block, make the user appear offline since it began.
 			card.Presence = &pb.PersonPresence{LastSeen: d.Since}
 		}
 		card.Presence = user.ApproximatePresence(v.Now(), card.Presence)
@@ -127,11 +126,11 @@ func acquainted(v *entity.View, req *pb.AcquaintedRequest) (*pb.AcquaintedRespon
 	case err != nil:
 		return nil, err
 	case conversation.HidesMembers(v):
-		return nil, entity.Errorf(entity.Denied, "the subscribers of a channel do not know each other")
+		return nil, errSubscribersNotAcquainted
 	case conversation.Of(v).GetAsked() != 0, conversation.Of(v).GetSilent() != 0:
-		return &pb.AcquaintedResponse{}, nil // One of the two has not answered the other.
+		return &pb.AcquaintedResponse{}, nil // The recipient of this direct conversation has not responded yet.
 	case int(conversation.Of(v).Members) > most && !req.ForGroup:
-		return nil, entity.Errorf(entity.TooLarge, "people know each other only in groups with at most %d members", most)
+		return nil, errGroupTooLargeForAcquaintance.With(most)
 	}
 	others := slices.DeleteFunc(slices.Clone(req.UserIds), func(id string) bool {
 		_, there := conversation.Member(v, id)

@@ -6,7 +6,7 @@ import (
 	"kith/actors/user"
 )
 
-// This is the side of user.SpendQuota that runs on the person.
+// user.SpendQuota calls these handlers on the user's entity.
 
 func quotaUsed(v *entity.View, req *pb.QuotaUsedRequest) (*pb.QuotaUsedResponse, error) {
 	return &pb.QuotaUsedResponse{CountsUntil: user.QuotaUsage(v, req.Name)}, nil

@@ -6,8 +6,8 @@ import (
 	"kith/actors/user"
 )
 
-// block writes the row that user.May reads. Other features end what exists between the two in
-// hooks on PersonBlocked.
+// block writes the row that user.May reads. Other features hook PersonBlocked to end friendships and
+// similar relationships.
 func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -18,12 +18,12 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	}
 	key := pb.BlockedPersonKey{User: other.Number}
 	if user.HasBlocked(tx, other) {
-		return &pb.BlockResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.BlockResponse{}, nil
 	}
 	n, most := 0, maxBlocked.Of(tx)
 	for range user.Blocked.Scan(tx, nil) {
 		if n++; n >= most {
-			return nil, entity.Errorf(entity.TooLarge, "at most %d people can be blocked; unblock somebody first", most)
+			return nil, errTooManyBlockedUsers.With(most)
 		}
 	}
 	user.Blocked.Put(tx, key, &pb.BlockedPerson{UserId: req.UserId, At: tx.Now().UnixMilli()})
@@ -31,7 +31,7 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	return &pb.BlockResponse{}, nil
 }
 
-// unblocks names a daily quota.
+// unblocks is the name of the daily quota for Unblock.
 const unblocks = "unblocks"
 
 func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error) {
@@ -45,10 +45,11 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 	if !user.HasBlocked(tx, other) {
 		return &pb.UnblockResponse{}, nil
 	}
-	// A block makes the other person's sessions check all that they watch. It is never refused for that, but to repeat it takes an Unblock.
+	// Each block makes the blocked user's sessions recheck all their subscriptions. Block must never be
+	// rate limited, so Unblock is limited instead to prevent repeated toggling.
 	if quota := user.DailyQuota(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
 		if quota.Exhausted(tx.Now(), user.QuotaUsage(tx, unblocks)) {
-			return nil, entity.Errorf(entity.TooLarge, "you have unblocked very many people today; try again later")
+			return nil, errTooManyUnblocks
 		}
 		user.RecordQuotaUsage(tx, unblocks, quota, 1)
 	}

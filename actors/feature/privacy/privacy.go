@@ -8,7 +8,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is privacy.
+// Feature registers the Privacy service.
 var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(set),
@@ -21,15 +21,15 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Command(unblock),
 	entity.Query(listBlocked),
 }, SimHints: entity.SimHints{
-	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
+	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 }}
 
 var (
 	maxExceptions = policy.NewInt("max_privacy_exceptions", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 10000,
-		About: "bounds the people for whom a person can make an exception, for each act. 1,000, as for blocked people."})
+		About: "limits the number of per-user exceptions in each privacy setting."})
 	maxExcepted = policy.NewInt("max_privacy_changes", 100, policy.Setting[int]{Unit: "people", Min: 1, Max: 200,
-		About: "bounds the people whom one call can except. 100, the usual size of a page."})
+		About: "limits the number of users in one Privacy.SetException call."})
 	maxBlocked = policy.NewInt("max_blocked", 1000, policy.Setting[int]{Unit: "people", Min: 1, Max: 10000,
 		Profiles: map[string]int{"easemob": 500},
-		About:    "bounds the people whom one person can block, and can unblock in a day. 1,000, as at Tencent; 500 for easemob."})
+		About:    "limits the size of a user's block list, and how many users they can unblock per day. The default matches Tencent."})
 )

@@ -25,7 +25,7 @@ func valid(act pb.PrivacyAction) bool { return act > 0 && pb.PrivacyAction_name[
 
 func require(v entity.Viewer, act pb.PrivacyAction) error {
 	if !valid(act) {
-		return entity.Errorf(entity.Invalid, "act is missing, or this server does not know it")
+		return entity.ErrFieldInvalid.With("act", "must be set to a known PrivacyAction")
 	}
 	return user.RequireSelf(v)
 }
@@ -35,15 +35,15 @@ func set(tx *entity.Tx, req *pb.SetPrivacyRequest) (*pb.SetPrivacyResponse, erro
 		return nil, err
 	}
 	if pb.Audience_name[int32(req.Audience)] == "" {
-		return nil, entity.Errorf(entity.Invalid, "there is no audience %d", req.Audience)
+		return nil, entity.ErrFieldInvalid.With("audience", "must be a known Audience")
 	}
 	if req.Audience != 0 && req.Audience < pb.Audience_CONTACTS && user.IsUnder16(tx) {
-		return nil, entity.Errorf(entity.Denied, "until you are 16, only your friends and contacts can do this")
+		return nil, errAudienceRestrictedForMinors
 	}
 	key := pb.PrivacyRuleKey{Act: uint32(req.Act)}
 	rule := user.Rules.Edit(tx, key)
 	if rule.Audience == req.Audience {
-		return &pb.SetPrivacyResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.SetPrivacyResponse{}, nil
 	}
 	rule.Audience = req.Audience
 	user.Rules.Put(tx, key, rule)
@@ -51,18 +51,18 @@ func set(tx *entity.Tx, req *pb.SetPrivacyRequest) (*pb.SetPrivacyResponse, erro
 	return &pb.SetPrivacyResponse{}, nil
 }
 
-// setException changes the exceptions for several people at once: all or none.
+// setException changes the exceptions for several users atomically.
 func setException(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest) (*pb.SetPrivacyExceptionResponse, error) {
 	if err := require(tx, req.Act); err != nil {
 		return nil, err
 	}
 	switch most := maxExcepted.Of(tx); {
 	case len(req.UserIds) == 0:
-		return nil, entity.Errorf(entity.Invalid, "user_ids is empty: name the people to except")
+		return nil, entity.ErrFieldRequired.With("user_ids")
 	case len(req.UserIds) > most:
-		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted at a time", most)
+		return nil, entity.ErrTooManyItems.With("user_ids", most)
 	case pb.SetPrivacyExceptionRequest_Rule_name[int32(req.Rule)] == "":
-		return nil, entity.Errorf(entity.Invalid, "there is no rule %d", req.Rule)
+		return nil, entity.ErrFieldInvalid.With("rule", "must be ALLOWED, REFUSED or RULE_UNSPECIFIED")
 	}
 	key := pb.PrivacyRuleKey{Act: uint32(req.Act)}
 	rule, changed := user.Rules.Edit(tx, key), false
@@ -74,7 +74,7 @@ func setException(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest) (*pb.SetPri
 		changed = changed || change
 	}
 	if most := maxExceptions.Of(tx); int(rule.Exceptions) > most && req.Rule != pb.SetPrivacyExceptionRequest_RULE_UNSPECIFIED {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be excepted from one rule; choose another audience instead", most)
+		return nil, errTooManyPrivacyExceptions.With(most)
 	}
 	if changed {
 		user.Rules.Put(tx, key, rule)
@@ -86,7 +86,7 @@ func setException(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest) (*pb.SetPri
 	return &pb.SetPrivacyExceptionResponse{}, nil
 }
 
-// exceptOne changes the exception for one person, and counts it in the rule.
+// exceptOne changes one user's exception, and updates the rule's exception count.
 func exceptOne(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest, id string, rule *pb.PrivacyRule) (changed bool, err error) {
 	other, err := user.RequireOther(tx, id)
 	if err != nil {
@@ -109,7 +109,8 @@ func exceptOne(tx *entity.Tx, req *pb.SetPrivacyExceptionRequest, id string, rul
 	return true, nil
 }
 
-// beforeForgetRelation ends what exceptions allow to somebody who was erased.
+// beforeForgetRelation deletes the exceptions that grant access to an erased user. Exceptions that deny
+// access are kept.
 func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	for act, rule := range user.Rules.Scan(tx, nil) {
 		key := pb.PrivacyExceptionKey{Act: act.Act, User: req.User}

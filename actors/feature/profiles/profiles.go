@@ -18,7 +18,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is profiles.
+// Feature registers the Profiles service and the name entity kind.
 var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(change),
 
@@ -36,22 +36,21 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 }}
 
 var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
-	About: "bounds a person's bio. 70, as in Telegram."})
+	About: "limits the length of a user's bio. The default matches Telegram."})
 
 const (
-	// maxAvatarBytes is the longest reference to an image: enough for a long URL.
+	// maxAvatarBytes limits an avatar reference. It is enough for a long URL.
 	maxAvatarBytes = 512
-	// maxGenderChars is the longest gender in characters: enough for a few words.
+	// maxGenderChars limits the gender field to a few words.
 	maxGenderChars = 40
-	// minUsername and maxUsername are the shortest and the longest username, in characters.
-	// Source: Telegram.
+	// minUsername and maxUsername limit the length of a username, as in Telegram.
 	minUsername = 5
 	maxUsername = 32
-	// maxRelaxedUsername is the longest one with relaxed_usernames. Source: Easemob.
+	// maxRelaxedUsername is the maximum length with relaxed_usernames, as in Easemob.
 	maxRelaxedUsername = 64
 )
 
-// markSymbols look like the marks that only the operator of the server gives (see package marks).
+// markSymbols are forbidden in names because they resemble the operator's badges (see package marks).
 const markSymbols = "✓✔✅☑🗸🗹⍻⚠⛔🚫🛡🔰"
 
 var owners = entity.OneRow[pb.NameOwner]()
@@ -77,7 +76,7 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 		return nil, err
 	}
 	if proto.Equal(old, p) {
-		return &pb.ChangeProfileResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.ChangeProfileResponse{}, nil
 	}
 	user.Profiles.Put(tx, p)
 	tx.Emit(&pb.ProfileChanged{})
@@ -87,21 +86,21 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 func validate(pol *policy.Policy, p *pb.Profile) error {
 	switch {
 	case p.FirstName == "":
-		return entity.Errorf(entity.Invalid, "a profile needs a first name")
+		return errFirstNameRequired
 	case utf8.RuneCountInString(p.Bio) > maxBioChars.Of(pol):
-		return entity.Errorf(entity.TooLarge, "a bio has at most %d characters", maxBioChars.Of(pol))
+		return errBioTooLong.With(maxBioChars.Of(pol))
 	case len(p.Avatar) > maxAvatarBytes:
-		return entity.Errorf(entity.TooLarge, "the reference to an avatar has at most %d bytes", maxAvatarBytes)
+		return entity.ErrFieldTooLarge.With("avatar", maxAvatarBytes)
 	case strings.ContainsFunc(p.Avatar, unicode.IsControl):
-		return entity.Errorf(entity.Invalid, "avatars must not contain control characters")
+		return entity.ErrFieldInvalid.With("avatar", "must not contain control characters")
 	case strings.ContainsFunc(p.Bio, func(r rune) bool { return unicode.IsControl(r) && r != '\n' }):
-		return entity.Errorf(entity.Invalid, "a bio must not contain control characters except newlines")
+		return errInvalidBio
 	case utf8.RuneCountInString(p.Gender) > maxGenderChars:
-		return entity.Errorf(entity.TooLarge, "a gender has at most %d characters", maxGenderChars)
+		return errGenderTooLong.With(maxGenderChars)
 	case strings.ContainsFunc(p.Gender, unicode.IsControl):
-		return entity.Errorf(entity.Invalid, "a gender must not contain control characters")
+		return entity.ErrFieldInvalid.With("gender", "must not contain control characters")
 	case strings.ContainsAny(p.FirstName+p.LastName, markSymbols):
-		return entity.Errorf(entity.Invalid, "names must not contain check marks or warning signs, because they look like marks of the server")
+		return errNameContainsBadge
 	}
 	return user.ValidateOwnNames(pol, p.FirstName, p.LastName)
 }

@@ -11,15 +11,15 @@ import (
 	"kith/actors/user"
 )
 
-// nameNumber returns the number of the entity of a username, which is not case-sensitive.
+// nameNumber returns a username's entity number, ignoring case.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
 var relaxedUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true},
-	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
-		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})
+	About: "allows Easemob-style usernames: 1 to 64 letters, digits, underscores, periods and hyphens, but not phone numbers. If false, " +
+		"Telegram's rules apply: 5 to 32 letters, digits and underscores, starting with a letter."})
 
-// claim runs on the entity of the username.
+// claim runs on the username's entity.
 func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, error) {
 	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	me := tx.Caller().User
 	switch owner, ok := owners.Get(tx); {
 	case ok && owner.UserId != me && !holdExpired(tx, owner):
-		return nil, entity.Errorf(entity.Conflict, "the username %s is taken", req.Username)
+		return nil, errUsernameTaken.With(req.Username)
 	case !ok || owner.Until != 0:
 		owners.Put(tx, &pb.NameOwner{UserId: me, At: tx.Now().UnixMilli()})
 	}
@@ -43,16 +43,17 @@ func signUp(tx *entity.Tx, req *pb.SignUpByNameRequest) (*pb.SignUpByNameRespons
 	return &pb.SignUpByNameResponse{}, nil
 }
 
-// usernameHold is how long somebody can take back a username that they have given up. 30 min, as in Telegram.
+// usernameHold is how long a released username stays reserved for its former owner, as in Telegram.
 const usernameHold = 30 * time.Minute
 
-// holdExpired reports whether a username was given up long enough ago, or when the clock was ahead.
+// holdExpired reports whether a released username is available again. A reservation that was stored while
+// the clock was ahead counts as expired.
 func holdExpired(tx *entity.Tx, owner *pb.NameOwner) bool {
 	left := time.UnixMilli(owner.Until).Sub(tx.Now())
 	return owner.Until != 0 && (left <= 0 || left > usernameHold)
 }
 
-// drop runs on the entity of the username.
+// drop runs on the username's entity.
 func drop(tx *entity.Tx, req *pb.DropNameRequest) (*pb.DropNameResponse, error) {
 	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
@@ -67,7 +68,7 @@ func replace(tx *entity.Tx, req *pb.ReplaceNameRequest) (*pb.ReplaceNameResponse
 func release(tx *entity.Tx, told *pb.NameDroppedRequest) error {
 	owner := owners.Edit(tx)
 	if owner.UserId != tx.Caller().User || owner.Until != 0 {
-		return entity.Errorf(entity.NotFound, "the username %s is not yours", told.Username)
+		return errUsernameNotOwned.With(told.Username)
 	}
 	owner.Until = tx.Now().Add(usernameHold).UnixMilli()
 	owners.Put(tx, owner)
@@ -75,22 +76,23 @@ func release(tx *entity.Tx, told *pb.NameDroppedRequest) error {
 	return nil
 }
 
-// find answers any user: usernames are public within a tenant, except those of minors.
+// find is open to every user, because usernames are public within a tenant. Minors are hidden from adult
+// strangers.
 func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error) {
 	if err := validateName(v, req.Username); err != nil {
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
 	if !ok || owner.Until != 0 || isProtectedMinor(v, owner.UserId) {
-		return nil, entity.Errorf(entity.NotFound, "nobody has the username %s", req.Username)
+		return nil, errUsernameNotFound.With(req.Username)
 	}
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil
 }
 
-// isProtectedMinor reports whether somebody is a minor, and the caller an adult whom they do not know.
-// Whoever cannot answer may be such a minor, and the caller such an adult.
+// isProtectedMinor reports whether userID is a minor and the caller is an adult stranger. It fails closed:
+// if either user's status is unavailable, it returns true.
 func isProtectedMinor(v *entity.View, userID string) bool {
-	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
+	if v.Caller().User == "" { // An internal lookup for a sign-in or the operator.
 		return false
 	}
 	if they, err := user.QueryStatus(v, userID); err != nil || !they.Minor || they.Knows {
@@ -100,7 +102,7 @@ func isProtectedMinor(v *entity.View, userID string) bool {
 	return err != nil || !me.Minor
 }
 
-// nameClaimed runs on the user who has claimed a username. The user's previous username is given up.
+// nameClaimed runs on the user who claimed a username, and releases their previous one.
 func nameClaimed(tx *entity.Tx, req *pb.NameClaimedRequest) (*pb.NameClaimedResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -120,14 +122,13 @@ func nameClaimed(tx *entity.Tx, req *pb.NameClaimedRequest) (*pb.NameClaimedResp
 	return &pb.NameClaimedResponse{}, nil
 }
 
-// nameDropped runs on the user who has given up a username. If it is not their current one,
-// nothing changes.
+// nameDropped clears the username in the user's profile, unless they already have a different one.
 func nameDropped(tx *entity.Tx, req *pb.NameDroppedRequest) (*pb.NameDroppedResponse, error) {
 	p := user.Profiles.Edit(tx)
 	if !strings.EqualFold(p.Username, req.Username) {
 		return &pb.NameDroppedResponse{}, nil
 	}
-	if req.Replaced { // They have returned to it meanwhile, and it is still held for them.
+	if req.Replaced { // The user switched back to this username in the meantime, so claim it again.
 		tx.Tell(entity.Name(tx.Self().Tenant, p.Username), &pb.ClaimNameRequest{Username: p.Username})
 	}
 	recordFormerName(tx, p.Username)
@@ -137,13 +138,14 @@ func nameDropped(tx *entity.Tx, req *pb.NameDroppedRequest) (*pb.NameDroppedResp
 	return &pb.NameDroppedResponse{}, nil
 }
 
-// recordFormerName notes an earlier username, whose entity still knows the user for a while.
+// recordFormerName logs a username change, and remembers the old username's entity so that erasure can
+// clear its reservation.
 func recordFormerName(tx *entity.Tx, username string) {
 	user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, username))
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
 }
 
-// onAccountErased gives up the username of an erased person.
+// onAccountErased releases an erased user's username.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if p, _ := user.Profiles.Get(tx); p.GetUsername() != "" {
 		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, p.Username))
@@ -151,7 +153,8 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// validateName runs on the entity of the username. One that somebody has stays valid if the policy changes.
+// validateName checks a username's syntax. A username that is in use stays valid if the policy becomes
+// stricter.
 func validateName(v entity.Viewer, name string) error {
 	owner, owned := owners.Get(v)
 	switch {
@@ -159,9 +162,9 @@ func validateName(v entity.Viewer, name string) error {
 	case !relaxedUsernames.Of(v):
 		return validateStrictName(name)
 	case strings.Contains(name, "@") || isNumber(name):
-		return entity.Errorf(entity.Invalid, "everybody can see a username, so it must not be a phone number or a mail address")
+		return errUsernameIsContactInfo
 	case !isRelaxedName(name):
-		return entity.Errorf(entity.Invalid, "a username has from 1 to %d letters from a to z, digits, underscores, dots and hyphens", maxRelaxedUsername)
+		return errInvalidUsername.With(maxRelaxedUsername)
 	}
 	return nil
 }
@@ -171,7 +174,7 @@ func isRelaxedName(name string) bool {
 	return name != "" && len(name) <= maxRelaxedUsername && strings.Trim(name, allowed) == ""
 }
 
-// isNumber reports whether a name reads as a phone number, with or without its country.
+// isNumber reports whether name looks like a phone number, with or without a country code.
 func isNumber(name string) bool {
 	digits := strings.TrimLeft(strings.NewReplacer("_", "", ".", "", "-", "").Replace(name), "+0")
 	return phonenumber.IsDigits(digits) && len(digits) >= phonenumber.MinDigits && len(digits) <= phonenumber.MaxDigits
@@ -181,11 +184,11 @@ func validateStrictName(name string) error {
 	for i, r := range name {
 		isAlpha := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 		if !isAlpha && (i == 0 || r != '_' && (r < '0' || r > '9')) {
-			return entity.Errorf(entity.Invalid, "a username must begin with a letter from a to z and contain only such letters, digits and underscores")
+			return errInvalidUsernameCharacters
 		}
 	}
 	if len(name) < minUsername || len(name) > maxUsername {
-		return entity.Errorf(entity.Invalid, "a username has from %d to %d characters", minUsername, maxUsername)
+		return errInvalidUsernameLength.With(minUsername, maxUsername)
 	}
 	return nil
 }

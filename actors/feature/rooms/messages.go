@@ -13,15 +13,16 @@ import (
 
 var (
 	roomRate = policy.NewInt("room_messages_per_second", 20, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
-		About: "bounds the messages of a room. 20: more than anybody can read, and 200,000 frames a second in a full room."})
+		About: "limits the total message rate of a room. The default is faster than anyone can read, and fans out to 200,000 frames per " +
+			"second in a full room."})
 	speakerRate = policy.NewInt("speaker_messages_per_minute", 60, policy.Setting[int]{Unit: "messages", Min: 1, Max: 60_000,
-		About: "bounds the messages of one person in a room, after five at once. 60: faster than people type."})
+		About: "limits each user's message rate in a room, after a burst of 5 messages."})
 )
 
 const (
-	// speakerBurst is how many messages somebody may send at once.
+	// speakerBurst is the burst size of the per-user rate limit.
 	speakerBurst = 5
-	// wholeRoom is the key of the quota that all speakers share. No user has this number.
+	// wholeRoom is the key of the room-wide quota. It cannot collide with a user number.
 	wholeRoom = 0
 )
 
@@ -35,11 +36,11 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 	}
 	switch {
 	case pb.SendToRoomRequest_Priority_name[int32(req.Priority)] == "":
-		return nil, entity.Errorf(entity.Invalid, "there is no priority %d", req.Priority)
+		return nil, entity.ErrFieldInvalid.With("priority", "must be LOW, HIGH or PRIORITY_UNSPECIFIED")
 	case req.Priority == pb.SendToRoomRequest_HIGH && me.Role < pb.Role_ADMIN && tx.Caller().Key() == "":
-		return nil, entity.Errorf(entity.Denied, "only admins can speak with a high priority")
+		return nil, errRoomPriorityDenied
 	case req.Content.GetText() == nil && req.Content.GetCustom() == nil:
-		return nil, entity.Errorf(entity.Invalid, "a room takes only texts and custom messages")
+		return nil, errRoomContentNotSupported
 	}
 	if err := conversation.ValidateContent(tx, req.Content); err != nil {
 		return nil, err
@@ -52,12 +53,13 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 	return &pb.SendToRoomResponse{}, nil
 }
 
-// spend uses the quotas of the speaker and of the room. All priorities share the latter: low messages are refused when the
-// room is one second ahead of its rate, normal ones at two seconds, and high ones at three.
+// spend charges a message to the sender's and the room's rate limits. All priorities share the room's
+// limit, but with different bursts: one second's worth of messages for low, two for normal and three for
+// high.
 func spend(tx *entity.Tx, priority pb.SendToRoomRequest_Priority) {
 	if !tx.Caller().IsTenant() {
 		tx.Spend(entity.Quota{Key: tx.Caller().Number, Every: time.Minute / time.Duration(speakerRate.Of(tx)), Burst: speakerBurst,
-			Refusal: "you are speaking too fast; wait a moment"})
+			Err: errRoomSenderRateLimited})
 	}
 	rate, seconds := roomRate.Of(tx), 2
 	switch priority {
@@ -67,18 +69,18 @@ func spend(tx *entity.Tx, priority pb.SendToRoomRequest_Priority) {
 		seconds = 3
 	}
 	tx.Spend(entity.Quota{Key: wholeRoom, Every: time.Second / time.Duration(rate), Burst: seconds * rate,
-		Refusal: "too many people are speaking at once; try again in a moment"})
+		Err: errRoomRateLimited})
 }
 
-// requireInside returns an error if the caller is a person who is not in the room.
+// requireInside returns an error unless the caller is in the room or uses a server key.
 func requireInside(v entity.Viewer) error {
 	if there, err := sees(v, v.Caller().User); err != nil || there {
 		return err
 	}
-	return entity.Errorf(entity.Denied, "enter the room first: subscribe to its channel")
+	return errNotInRoom
 }
 
-// sees is shown for what somebody has to be there for. A server key needs nobody to be there.
+// sees is like shown, but always returns true for a server key, which is exempt from presence checks.
 func sees(v entity.Viewer, id string) (bool, error) {
 	if v.Caller().Key() != "" {
 		return true, nil
@@ -86,13 +88,13 @@ func sees(v entity.Viewer, id string) (bool, error) {
 	return shown(v, id)
 }
 
-// shown reports whether somebody is in the room, as far as the caller may know.
+// shown reports whether a user is in the room and visible to the caller.
 func shown(v entity.Viewer, id string) (bool, error) {
 	said, err := entity.Ask[*pb.IsInRoomResponse](v, &pb.IsInRoomRequest{UserId: id, ConversationId: v.Self().ID})
 	return said.GetYes(), err
 }
 
-// people counts its pages by tickets. A user number as the cursor would name somebody who is left out.
+// people uses the join order as its cursor, because a user number could reveal a hidden occupant.
 func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, error) {
 	me, err := requireGuest(v)
 	if err != nil {
@@ -111,7 +113,7 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].JoinOrder)
 	}
 	for _, guest := range page {
-		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Without an answer they are left out.
+		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Also omit the user if the query fails.
 			continue
 		}
 		item := &pb.RoomStatus{UserId: guest.User}
@@ -126,14 +128,15 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 	return resp, nil
 }
 
-// isPresent runs on somebody who may be in a room. To be seen there is to be seen online, by people who share a conversation
-// with them. A block and the protection of minors look like a rule that hides it.
+// isPresent runs on a possible occupant. Being listed in a room reveals that a user is online, so it
+// applies their presence rule for acquaintances. The result does not reveal whether a rule, a block or age
+// protection hid them.
 func isPresent(v *entity.View, req *pb.IsInRoomRequest) (*pb.IsInRoomResponse, error) {
 	inside := v.InRoom(entity.Conversation(v.Self().Tenant, req.ConversationId))
 	return &pb.IsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.PrivacyAction_SEE_PRESENCE).Allowed}, nil
 }
 
-// mayEnter runs on somebody who wants to enter a room.
+// mayEnter runs on the user who wants to enter a room.
 func mayEnter(v *entity.View, req *pb.MayEnterRoomRequest) (*pb.MayEnterRoomResponse, error) {
 	tenant := v.Self().Tenant
 	owner := entity.UserCaller(tenant, req.OwnerId, "")

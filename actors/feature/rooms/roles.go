@@ -10,12 +10,14 @@ import (
 	"kith/actors/user"
 )
 
-// Who runs a room has it in their list, and hears there whom they have blocked. So people are asked first.
+// Roles are offered rather than assigned, because a role adds the room to the user's list and exposes them
+// to messages from users they have blocked.
 
-// maxRoomsPerBlock bounds the rooms that hear of one block. In further ones the role stays, and the owner's block holds all the same.
+// maxRoomsPerBlock limits how many rooms are notified of one block. In any further rooms the role is not
+// removed, but an owner's block still denies access.
 const maxRoomsPerBlock = 200
 
-// offer leaves somebody's standing as it is, and notes the role that they can accept. Without a role it ends the offer.
+// offer records a role offer without changing the user's status. A zero role cancels the offer.
 func offer(tx *entity.Tx, user string, role pb.RoomStatus_Kind) {
 	old := statusOf(tx, user)
 	put(tx, &pb.RoomStatus{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
@@ -28,7 +30,7 @@ func answerOffer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomO
 	me := tx.Caller().User
 	switch offered := statusOf(tx, me).GetOffered(); {
 	case offered == 0 || req.Accept != 0 && req.Accept != offered:
-		return nil, entity.Errorf(entity.NotFound, "this offer has ended")
+		return nil, errRoomOfferNotFound
 	case req.Accept == 0:
 		offer(tx, me, 0)
 	default:
@@ -37,7 +39,7 @@ func answerOffer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomO
 	return &pb.AnswerRoomOfferResponse{}, nil
 }
 
-// promote makes somebody an admin or the owner. A former owner becomes an admin.
+// promote makes a user an admin or the owner. A replaced owner becomes an admin.
 func promote(tx *entity.Tx, user string, role pb.RoomStatus_Kind) {
 	if role == pb.RoomStatus_OWNER {
 		user = setOwner(tx, user, rosterOf(tx))
@@ -47,7 +49,7 @@ func promote(tx *entity.Tx, user string, role pb.RoomStatus_Kind) {
 	checkStaffBlocks(tx, room.OwnerId, user)
 }
 
-// checkStaffBlocks has the owner and some admins look whether one has blocked the other.
+// checkStaffBlocks tells the entities of the owner and the given admins to check for blocks between them.
 func checkStaffBlocks(tx *entity.Tx, owner string, admins ...string) {
 	for _, id := range admins {
 		notifyUser(tx, id, pb.Role_ADMIN, owner)
@@ -57,8 +59,8 @@ func checkStaffBlocks(tx *entity.Tx, owner string, admins ...string) {
 	}
 }
 
-// setOwner makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
-// depends on the owner.
+// setOwner transfers ownership to user, cancels pending offers and returns the former owner. Access
+// depends on the owner, so all sessions recheck it.
 func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 	tx.SignalSubscribers(&pb.AccessChanged{})
 	for _, s := range slices.Concat(all.staff, all.asked) {
@@ -80,13 +82,14 @@ func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 	return former
 }
 
-// onPersonBlocked runs on a user.
+// onPersonBlocked notifies the rooms that the blocking user manages.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	tellOwnRooms(tx, &pb.ApplyRoomBlockRequest{UserId: tx.Caller().User, Blocked: who.UserId})
 	return nil
 }
 
-// onAgeChanged runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
+// onAgeChanged handles a user who turns out to be a minor. It rechecks their access to rooms, and the
+// access of everyone in the rooms they own.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if account, _ := user.Accounts.Get(tx); changed.Rechecked && user.IsMinor(tx) {
 		tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.AccessChanged{})
@@ -105,9 +108,9 @@ func tellOwnRooms(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) {
 	}
 }
 
-// applyBlock ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
-// somebody who has blocked them, and nobody inherits the room of somebody who has blocked them. An owner who names nobody parts with
-// all who may not be here any more.
+// applyBlock removes an admin's role or a pending offer when there is a block between that user and the
+// owner. This takes the room off the user's list and prevents them from inheriting it. If the owner sends
+// it with no blocked user, all occupants recheck their access.
 func applyBlock(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) (*pb.ApplyRoomBlockResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
 	if req.Blocked == "" && req.UserId == room.GetOwnerId() {
@@ -125,8 +128,8 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyRoomBlockRequest) (*pb.ApplyRoomBloc
 	return &pb.ApplyRoomBlockResponse{}, nil
 }
 
-// beforeForgetPerson gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
-// dissolved. The kernel deletes the standing.
+// beforeForgetPerson transfers an erased owner's room to its longest-serving admin, or dissolves the room
+// if it has no admins. The kernel deletes the statuses of other erased users.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	room, ok := conversation.Rooms.Get(tx)
 	if !ok || keyOf(tx, room.OwnerId).User != req.User {
@@ -138,7 +141,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		disband(tx)
 		return nil
 	}
-	conversation.RoomStatuses.Delete(tx, pb.RoomStatusKey{User: req.User}) // Now, so that there are never two owners.
+	conversation.RoomStatuses.Delete(tx, pb.RoomStatusKey{User: req.User}) // Delete it first, so that there are never two owners.
 	setOwner(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStatus) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the rooms feature.
+// Feature registers the Rooms service and its hooks.
 var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 	entity.Command(create),
 	entity.Query(get),
@@ -49,20 +49,19 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 
 var ownRooms = entity.TableBy[pb.OwnRoomKey]()
 
-// ownRoomsPage is the number of rooms in a page of Own: more than most people run.
+// ownRoomsPage is the page size of Rooms.Own. Most users manage fewer rooms.
 const ownRoomsPage = 20
 
-// create needs no permission: anybody may create a room.
 func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, error) {
 	if conversation.Info.Has(tx) {
-		return nil, entity.Errorf(entity.Conflict, "this request_id has already created a room")
+		return nil, entity.ErrRequestIDReused
 	}
 	info := &pb.Conversation{
 		Type: pb.Conversation_ROOM, CreatedAt: tx.Now().UnixMilli(), Name: req.Name, Announcement: req.Announcement,
 		Permissions: &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_OWNER},
 		Roles:       []*pb.CustomRole{{Id: allowList, Allows: []pb.Right_Kind{pb.Right_SEND}}},
 		LastRole:    allowList,
-		Large:       true, // Signals go to subscribers.
+		Large:       true, // Deliver signals to subscribers rather than members.
 	}
 	room := &pb.Room{OwnerId: tx.Caller().User, Seats: req.Seats}
 	if err := validate(tx, info, req.Seats); err != nil {
@@ -76,7 +75,7 @@ func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, e
 
 func validate(tx *entity.Tx, info *pb.Conversation, seats uint32) error {
 	if most := conversation.MaxRoomCapacity.Of(tx); seats == 1 || int(seats) > most {
-		return entity.Errorf(entity.Invalid, "a room has from 2 to %d seats", most)
+		return errInvalidRoomCapacity.With(most)
 	}
 	return conversation.Validate(tx.Policy(), info)
 }
@@ -90,7 +89,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Status: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
 }
 
-// requireVisitor returns an error if the caller may not enter, however many are there.
+// requireVisitor returns an error if the caller may not enter the room. It ignores the room's capacity.
 func requireVisitor(v entity.Viewer) error {
 	me, err := requireGuest(v)
 	if err == nil && me.Role < pb.Role_OWNER {
@@ -135,7 +134,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireOwner(me, "dissolve the room"); err != nil {
+	if err := conversation.RequireOwner(me, "delete the room"); err != nil {
 		return nil, err
 	}
 	for _, s := range rosterOf(tx).staff {
@@ -145,7 +144,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 	return &pb.DissolveRoomResponse{}, nil
 }
 
-// disband leaves only the type, so that the id is not used again.
+// disband deletes a room, and leaves a tombstone so that its ID is not reused.
 func disband(tx *entity.Tx) {
 	conversation.Info.Put(tx, &pb.Conversation{Type: pb.Conversation_ROOM, Large: true})
 	conversation.Rooms.Delete(tx)
@@ -166,7 +165,7 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 			break
 		}
 		after = key.Conversation
-		// The room decides, for the tell that they no longer run it may be on its way.
+		// Confirm the role with the room, because a tell that removes it may be in flight.
 		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStatus() >= pb.RoomStatus_ADMIN {
 			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.EncodedSize(said)
 		}
@@ -174,7 +173,7 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 	return resp, nil
 }
 
-// updateOwnRooms runs on somebody who has a standing, or had one.
+// updateOwnRooms runs on a user whose status in a room has changed.
 func updateOwnRooms(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err

@@ -13,18 +13,21 @@ import (
 )
 
 const (
-	// maxAdmins is the number of admins besides the owner, as in Easemob. Those who were asked to be one count, too.
+	// maxAdmins limits a room's admins, including pending offers but not the owner. The value matches
+	// Easemob's.
 	maxAdmins = 99
-	// maxStatuses bounds the other standings. A Step counts them, and step_reads is at least 2,000.
+	// maxStatuses limits the banned, muted and allowlisted users. One Step must count them all, and
+	// step_reads can be as low as 2,000.
 	maxStatuses = 1500
-	// maxMute is the longest mute that ends by itself.
+	// maxMute is the maximum duration of a timed mute.
 	maxMute = 366 * 24 * time.Hour
-	// allowList is the id of the custom role that lets people speak while all are muted.
+	// allowList is the ID of the custom role that can send messages while the whole room is muted.
 	allowList = 1
 )
 
-// requireGuest returns what the caller would be as a member, so that their rights are decided like everybody's. It
-// refuses those who are banned, and in the same words those whom the owner has blocked: their node may not have sent them out yet.
+// requireGuest returns a synthetic Member for the caller, so that the usual rights checks apply. It
+// rejects banned users and users blocked by the owner, who may not have been unsubscribed yet. Both get
+// the same error.
 func requireGuest(v entity.Viewer) (*pb.Member, error) {
 	_, standing, err := conversation.RequireNotBannedFromRoom(v, v.Caller().User)
 	if err != nil {
@@ -47,7 +50,7 @@ func requireGuest(v entity.Viewer) (*pb.Member, error) {
 	return me, nil
 }
 
-// require is requireGuest for somebody who needs a right.
+// require is like requireGuest, but also checks that the caller has right.
 func require(v entity.Viewer, right pb.Right_Kind) (*pb.Member, error) {
 	me, err := requireGuest(v)
 	if err != nil {
@@ -66,7 +69,7 @@ func rankOf(kind pb.RoomStatus_Kind) pb.Role {
 	return pb.Role_MEMBER
 }
 
-// staffRank returns the rank of an admin or the owner, and none for others.
+// staffRank returns rank if it is ADMIN or OWNER, and ROLE_UNSPECIFIED otherwise.
 func staffRank(rank pb.Role) pb.Role {
 	if rank < pb.Role_ADMIN {
 		return pb.Role_ROLE_UNSPECIFIED
@@ -74,7 +77,7 @@ func staffRank(rank pb.Role) pb.Role {
 	return rank
 }
 
-// statusOf returns the standing that somebody has now, or nil.
+// statusOf returns a user's current status, or nil.
 func statusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	if s := conversation.RoomStatusOf(v, user); s != nil && !muteExpired(v, s) {
 		return s
@@ -82,7 +85,8 @@ func statusOf(v entity.Viewer, user string) *pb.RoomStatus {
 	return nil
 }
 
-// muteExpired reports whether a mute has ended. Its row is swept within an hour.
+// muteExpired reports whether a timed mute has expired. Its row can remain for up to an hour, until the
+// next sweep.
 func muteExpired(v entity.Viewer, s *pb.RoomStatus) bool {
 	return s.Until != 0 && s.Until <= v.Now().UnixMilli()
 }
@@ -99,15 +103,15 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusRe
 	lasts := time.Duration(req.Seconds) * time.Second
 	switch {
 	case !entity.ValidUserID(req.UserId):
-		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
+		return nil, entity.ErrInvalidUserID.With("user_id")
 	case pb.RoomStatus_Kind_name[int32(req.Kind)] == "":
-		return nil, entity.Errorf(entity.Invalid, "there is no standing %d", req.Kind)
+		return nil, entity.ErrFieldInvalid.With("kind", "must be a known RoomStatus.Kind")
 	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStatus_MUTED:
-		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.FormatDuration(maxMute))
+		return nil, entity.ErrFieldInvalid.With("seconds", "is allowed only with MUTED, and must be at most "+conversation.FormatDuration(maxMute))
 	}
 	old := statusOf(tx, req.UserId)
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
-		return &pb.SetRoomStatusResponse{}, nil // Nothing changes.
+		return &pb.SetRoomStatusResponse{}, nil
 	}
 	if err := maySet(tx, me, req, old); err != nil {
 		return nil, err
@@ -121,7 +125,7 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusRe
 		return nil, err
 	}
 	if old.GetKind() == pb.RoomStatus_ADMIN && (req.Kind == pb.RoomStatus_MUTED || req.Kind == pb.RoomStatus_ALLOWED) {
-		tx.SignalAnonymous([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // Sessions do not check again for these standings.
+		tx.SignalAnonymous([]uint64{keyOf(tx, req.UserId).User}, &pb.AccessChanged{}) // These statuses do not trigger an access check on their own.
 	}
 	switch promotes := req.Kind >= pb.RoomStatus_ADMIN && req.Kind > old.GetKind(); {
 	case promotes && tx.Caller().Key() == "":
@@ -136,13 +140,14 @@ func setStatus(tx *entity.Tx, req *pb.SetRoomStatusRequest) (*pb.SetRoomStatusRe
 	return &pb.SetRoomStatusResponse{}, nil
 }
 
-// maySet returns an error if the caller's rank does not allow a change. Nobody is asked to run a room who is not there.
+// maySet returns an error if the caller's rank does not allow the status change, or if a role is offered
+// to a user who is not in the room.
 func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStatusRequest, standing *pb.RoomStatus) error {
 	old := standing.GetKind()
 	switch {
 	case old == pb.RoomStatus_OWNER:
-		return entity.Errorf(entity.Denied, "a room needs its owner: make an admin the owner first, or dissolve it")
-	case standing.GetOffered() != 0 && req.UserId != me.UserId && me.Role < pb.Role_OWNER: // A new standing would end the owner's offer.
+		return errRoomOwnerRequired
+	case standing.GetOffered() != 0 && req.UserId != me.UserId && me.Role < pb.Role_OWNER: // Only the owner may override their pending offer.
 	case max(old, req.Kind) < pb.RoomStatus_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStatus_KIND_UNSPECIFIED:
 		return nil
 	}
@@ -150,16 +155,16 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStatusRequest, standing
 		return err
 	}
 	if req.Kind == pb.RoomStatus_OWNER && old != pb.RoomStatus_ADMIN {
-		return entity.Errorf(entity.Denied, "only an admin can become the owner")
+		return errRoomOwnerMustBeAdmin
 	}
 	if there, err := sees(tx, req.UserId); err != nil || there {
 		return err
 	}
-	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")
+	return errUserNotInRoom
 }
 
-// requireExistingUser returns an error for a made-up id, for which a standing would leave an account. A server key may name people
-// before they come.
+// requireExistingUser rejects an unknown user ID, because storing a status would create an account row for
+// it. Server keys may set a status before the user signs up.
 func requireExistingUser(tx *entity.Tx, id string) error {
 	if there, err := sees(tx, id); err != nil || there {
 		return err
@@ -175,15 +180,15 @@ func requireSpace(tx *entity.Tx, req *pb.SetRoomStatusRequest) error {
 	row, had := conversation.RoomStatuses.Get(tx, keyOf(tx, req.UserId))
 	switch {
 	case had && row.UserId != req.UserId:
-		return entity.Errorf(entity.Conflict, "%s cannot have a standing in this room, because their number belongs to somebody else", req.UserId)
+		return errRoomUserIDCollision.With(req.UserId)
 	case req.Kind == pb.RoomStatus_KIND_UNSPECIFIED, max(row.GetKind(), row.GetOffered()) >= pb.RoomStatus_ADMIN, had && req.Kind < pb.RoomStatus_ADMIN:
 		return nil
 	}
 	switch all := rosterOf(tx); {
 	case req.Kind == pb.RoomStatus_ADMIN && len(all.staff)+len(all.asked) > maxAdmins:
-		return entity.Errorf(entity.TooLarge, "a room can have at most %d admins", maxAdmins)
+		return errTooManyRoomAdmins.With(maxAdmins)
 	case req.Kind < pb.RoomStatus_ADMIN && all.others >= maxStatuses:
-		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStatuses)
+		return errTooManyRoomStatuses.With(maxStatuses)
 	}
 	return nil
 }
@@ -191,7 +196,7 @@ func requireSpace(tx *entity.Tx, req *pb.SetRoomStatusRequest) error {
 // roster summarizes the statuses in a room. A Step's read limit allows loading it only once.
 type roster struct {
 	staff  []*pb.RoomStatus // The owner and the admins.
-	asked  []*pb.RoomStatus // Those who were asked to be an admin.
+	asked  []*pb.RoomStatus // Users with a pending admin offer.
 	others int
 }
 
@@ -209,7 +214,7 @@ func rosterOf(v entity.Viewer) (all roster) {
 	return all
 }
 
-// put writes a standing, and tells the person. Their sessions check at once whether they may stay.
+// put stores a status and notifies the user, whose sessions then recheck their access.
 func put(tx *entity.Tx, s *pb.RoomStatus) {
 	key := keyOf(tx, s.UserId)
 	if s.Since = cmp.Or(s.Since, tx.Now().UnixMilli()); s.Kind == 0 && s.Offered == 0 {
@@ -242,17 +247,17 @@ func statuses(v *entity.View, req *pb.RoomStatusesRequest) (*pb.RoomStatusesResp
 	return &pb.RoomStatusesResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStatus) bool { return muteExpired(v, s) }), Cursor: cursor}, nil
 }
 
-// check verifies that a room has one owner, and nothing that could be a message or a member.
+// check verifies that a room has exactly one owner, and no log or members.
 func check(v *entity.View, report func(sentence string)) {
 	room, exists := conversation.Rooms.Get(v)
 	all := rosterOf(v)
 	owners := slices.DeleteFunc(slices.Clone(all.staff), func(s *pb.RoomStatus) bool { return s.Kind != pb.RoomStatus_OWNER })
 	switch info := conversation.Of(v); {
 	case exists && (len(owners) != 1 || owners[0].UserId != room.OwnerId):
-		report(fmt.Sprintf("%d people have the standing of the owner, or the room names another one", len(owners)))
+		report(fmt.Sprintf("the room has %d OWNER statuses; want exactly one, matching owner_id", len(owners)))
 	case !exists && len(all.staff)+len(all.asked)+all.others > 0:
-		report("it has standings, and is no room")
+		report("room statuses exist without a room")
 	case info.GetType() == pb.Conversation_ROOM && (v.Head().Seq != 0 || info.NextNumber != 0):
-		report("it is a room, and has a log or members")
+		report("the room has a log or members")
 	}
 }

@@ -10,24 +10,27 @@ import (
 	"kith/actors/user"
 )
 
-// Whoever holds an unlocked phone can prove the names of its account: the address, the number and other services.
-// They can do all that the owner can, except to have been there first. So the oldest name is the account's anchor.
-// It can take the account back (reclaim.go), also for a week after it has left, and past a second password of the
-// last week. Nothing else has such a way back, so whatever the owner removes besides is gone for good.
+// An attacker with an unlocked phone can verify the account's email address, phone number and external
+// accounts just as the owner can. The one thing they cannot fake is a credential's age, so the oldest of
+// these is the recovery credential ("anchor" in the code).
 //
-// A name that will be the anchor in some days has no way back yet. So until then no code can displace it.
+// It can recover the account (see reclaim.go) even within account_reclaim_window after its removal, and
+// bypasses a second password added within that window. Removing any other credential is final. The next
+// recovery credential in line does not have this protection yet, so it cannot be replaced until it takes
+// over.
 
 var reclaimWindow = policy.NewDuration("account_reclaim_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
-	About: "is how long the anchor of an account (its oldest mail address, phone number or other service) can take it back after it was replaced or removed. " +
-		"For as long, a new second password does not stop it, and a new name beside an older password is no anchor. " +
-		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
+	About: "is how long an account's recovery credential (its oldest email address, phone number or external account) can recover the " +
+		"account after being replaced or removed. For the same period, recovery bypasses a newly added second password, and a " +
+		"credential added after a password cannot be used for recovery. The default gives the owner time to notice, and ends before a " +
+		"carrier reassigns a number."})
 
-// formerNames has at most one row: the anchor while it is not among the credentials.
+// formerNames holds the recovery credential after it was replaced or removed. It has at most one row.
 var formerNames = entity.TableBy[pb.FormerNameKey]()
 
-// anchor returns the credential that can take the account back, or nil. A name that has come lately, beside an older
-// password or passkey, may be a thief's. Then the password is the anchor, but only while it is the password: people
-// change it because others know it.
+// anchor returns the account's recovery credential, or nil. A login name recently added to an account with
+// a password or passkey may be an attacker's, so the current password is used instead. A former password
+// never qualifies, because it may have been changed after a leak.
 func anchor(v entity.Viewer) *pb.Credential {
 	if row, ok := reclaims.Get(v); ok {
 		return row.Credential
@@ -42,7 +45,7 @@ func anchor(v entity.Viewer) *pb.Credential {
 	return name
 }
 
-// precedes returns whether a credential is a password or a passkey that was there before a name.
+// precedes returns a predicate that matches passwords and passkeys added before name.
 func precedes(name *pb.Credential) func(*pb.Credential) bool {
 	return func(c *pb.Credential) bool {
 		return c.Id < name.Id && (c.Method == pb.Credential_PASSWORD || c.Method == pb.Credential_PASSKEY)
@@ -60,7 +63,8 @@ func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Method == b.Method && a.Name == b.Name }
 
-// nextAnchor returns the name that is the anchor as soon as the way back of a former one ends, or nil.
+// nextAnchor returns the credential that becomes the recovery credential when the former one expires, or
+// nil.
 func nextAnchor(v entity.Viewer) *pb.Credential {
 	f, name := formerAnchor(v), oldestName(v)
 	if f == nil || name == nil || name.AddedAt > f.LeftAt && slices.ContainsFunc(listed(v), precedes(name)) {
@@ -69,13 +73,14 @@ func nextAnchor(v entity.Viewer) *pb.Credential {
 	return name
 }
 
-// tooWeak reports whether a proof is a code in an account whose anchor is no name, or will be none. It confirms nothing,
-// also if it is for the recovery address: a password has no way back.
+// tooWeak reports whether p cannot authorize credential changes. That applies to every login name,
+// including the recovery email, while the current or next recovery credential is not a login name.
+// Otherwise an attacker could use a code to replace the password, which cannot be undone.
 func tooWeak(v entity.Viewer, p *pb.VerifiedProof) bool {
 	return p.Credential.Method.Leads() && (!anchor(v).GetMethod().Leads() || formerAnchor(v) != nil && nextAnchor(v) == nil)
 }
 
-// formerAnchor returns the row of an anchor that has left, or nil.
+// formerAnchor returns the removed recovery credential if it can still recover the account, or nil.
 func formerAnchor(v entity.Viewer) *pb.FormerName {
 	for _, f := range formerNames.Scan(v, nil) {
 		if now := v.Now().UnixMilli(); f.LeftAt <= now && now < f.Until && !owns(v, &pb.VerifiedProof{Credential: f.Credential}) {
@@ -85,21 +90,23 @@ func formerAnchor(v entity.Viewer) *pb.FormerName {
 	return nil
 }
 
-// hasNewSecondPassword reports whether the user has a second password that does not stop the anchor yet.
+// hasNewSecondPassword reports whether the second password is new enough for account recovery to bypass
+// it.
 func hasNewSecondPassword(v entity.Viewer) bool {
 	own, _ := user.Credentials.Get(v)
 	now := v.Now().UnixMilli()
 	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetMethod().Leads()
 }
 
-// beforeAdding is called before the caller adds a credential.
+// beforeAdding updates the account recovery state before c is added. It fails if c would replace a
+// protected credential.
 func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 	old := user.Credential(tx, c.Method)
 	switch {
 	case c.Method == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
 		own := user.Credentials.Edit(tx)
 		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
-		// A name that follows an anchor which has left gets a whole week, too.
+		// The successor of a removed recovery credential also gets a full recovery window.
 		if own.GuardsFrom = max(own.LockedAt, formerAnchor(tx).GetUntil()) + reclaimWindow.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
 			own.GuardsFrom = 0
 		}
@@ -110,7 +117,8 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 	return nil
 }
 
-// beforeDisplacing is called before the caller replaces or removes a credential.
+// beforeDisplacing checks that c may be replaced or removed, and preserves it if it is the recovery
+// credential.
 func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
 	if err := requireNotNextAnchor(tx, c); err != nil {
 		return err
@@ -119,15 +127,17 @@ func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
 	return nil
 }
 
-// requireNotNextAnchor returns an error if a credential has to stay, except for a server key.
+// requireNotNextAnchor returns an error if c is next in line to be the recovery credential. Server keys
+// are exempt.
 func requireNotNextAnchor(v entity.Viewer, c *pb.Credential) error {
 	if c != nil && same(nextAnchor(v), c) && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.FormatTime(formerAnchor(v).Until))
+		return errCredentialLocked.With(user.FormatTime(formerAnchor(v).Until))
 	}
 	return nil
 }
 
-// keepFormerAnchor is called before a credential leaves.
+// keepFormerAnchor starts the recovery window if c, which is about to be removed, is the recovery
+// credential.
 func keepFormerAnchor(tx *entity.Tx, c *pb.Credential) {
 	if c.Method.Leads() && same(anchor(tx), c) {
 		row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(reclaimWindow.Of(tx)).UnixMilli()}
@@ -137,7 +147,8 @@ func keepFormerAnchor(tx *entity.Tx, c *pb.Credential) {
 	}
 }
 
-// applyServerOverride is called after a change of credentials. That of a server key is final.
+// applyServerOverride makes a server key's credential change final, by discarding the former recovery
+// credential and any pending recovery.
 func applyServerOverride(tx *entity.Tx) {
 	if tx.Caller().Key() != "" {
 		dropFormerAnchor(tx)
@@ -153,13 +164,14 @@ func dropFormerAnchor(tx *entity.Tx) {
 }
 
 func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
-	if until != 0 { // The row there can outlast the one here, and an erasure must find it.
+	if until != 0 { // The login name's row can outlive this user's row, and erasure must still find it.
 		user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, f.Credential.Name))
 	}
 	tx.Tell(entity.Name(tx.Self().Tenant, f.Credential.Name), &pb.SetFormerHolderRequest{UserId: user.Accounts.Edit(tx).UserId, Until: until, AddedAt: f.Credential.AddedAt})
 }
 
-// warning returns what all devices have to ask about, or nil. The device that has done it asks some hours later.
+// warning returns the recent change that the user should confirm, or nil. The device that made the change
+// is prompted only after new_device_reminder.
 func warning(v entity.Viewer) *pb.FormerCredentialItem {
 	warn := func(by string, at int64) bool { return by != v.Caller().Device || !within(v, at, remindAfter.Of(v)) }
 	if f := formerAnchor(v); f != nil {

@@ -10,39 +10,45 @@ import (
 	"kith/actors/policy"
 )
 
-// All unknown devices share the attempts of a name, so that more devices are not more guesses. Each
-// known device has its own, so that a stranger cannot lock anybody out.
+// All unknown devices share one attempt limit per login name, so an attacker gains nothing from using more
+// devices. Each known device has its own limit, so an attacker cannot lock the owner out.
 //
-// When the shared codes are used up, unknown devices share a long one. Nobody can guess it, so its tries need no
-// limit that strangers could use up; and whoever has asked for it, only the owner has got it.
+// When the shared limit is reached, unknown devices share one 16-digit code. It is too long to guess, so
+// it needs no guess limit that an attacker could exhaust. Only the owner receives it, regardless of who
+// requested it.
 
 var (
 	codesPerDay = policy.NewInt("codes_per_day", 5, policy.Setting[int]{Unit: "codes", Min: 1, Max: 100,
 		Profiles: map[string]int{"dev": 100, "bench": 100},
-		About:    "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
+		About: "limits the daily verification codes for one email address or phone number. Unknown devices share one limit, and each known " +
+			"device has its own. With the default, the chance of guessing a code is 1 in 40,000 per day."})
 	codeResendDelay = policy.NewDuration("code_resend_delay", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
-		About:    "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
+		About: "is how long a device must wait before requesting a second verification code. The delay is twice as long for the third code, " +
+			"and five times as long after that."})
 )
 
 const (
-	// maxTries bounds the wrong guesses at one code.
+	// maxTries limits the wrong guesses per code.
 	maxTries = 5
-	// maxGuesses bounds the wrong passwords of an hour, and the wrong second passwords of a day.
+	// maxGuesses limits wrong passwords per hour, and wrong second passwords per day.
 	maxGuesses = 10
-	// longCodeTTL is how long all who ask get the same long code. 6 h: strangers cause four more a day.
+	// longCodeTTL is how long one long code is reused, so an attacker can trigger only four a day.
 	longCodeTTL = 6 * time.Hour
-	// maxLongCodes bounds those of a day that come without a pause. Only somebody who answers them can get more than four.
+	// maxLongCodes is the number of long codes per day before longCodePause applies. Getting more than
+	// four requires redeeming them.
 	maxLongCodes = 6
-	// longCodePause is the time between later ones. 1 h: so long a thief who has answered them all keeps the owner out.
+	// longCodePause is the delay between long codes beyond maxLongCodes. It is also how long an attacker
+	// who redeemed them all can lock the owner out.
 	longCodePause = time.Hour
-	// maxAttempts bounds the room of a name's known devices, whatever their number. Then they count as unknown.
+	// maxAttempts limits the size of an Attempts row. Beyond it, known devices share the limit of unknown
+	// ones.
 	maxAttempts = 500
 )
 
 var attempts = entity.OneRow[pb.Attempts]()
 
-// attemptLimits returns how many attempts are allowed in which time, and the first pause between them.
+// attemptLimits returns a method's attempt limit, the window it applies to, and the initial resend delay.
 func attemptLimits(tx *entity.Tx, way pb.Credential_Method) (most int, window, pause time.Duration) {
 	switch way {
 	case pb.Credential_PASSWORD:
@@ -53,7 +59,7 @@ func attemptLimits(tx *entity.Tx, way pb.Credential_Method) (most int, window, p
 	return codesPerDay.Of(tx), day, codeResendDelay.Of(tx)
 }
 
-// codeBackoff returns the pause after a number of codes that were not answered.
+// codeBackoff returns the resend delay after the given number of unredeemed codes.
 func codeBackoff(unanswered int, pause time.Duration) time.Duration {
 	return pause * []time.Duration{0, 1, 2, 5}[min(unanswered, 3)]
 }
@@ -81,9 +87,9 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	case counted >= most && !isKnown && req.Method.Leads():
 		return beginLong(tx, row, req.Id)
 	case counted >= most:
-		return nil, errTooMany()
+		return nil, errTooManySignInAttempts
 	case within(tx, last, wait):
-		return nil, entity.Errorf(entity.Exhausted, "a code is on its way; you can ask for another one in %.0f seconds", time.UnixMilli(last).Add(wait).Sub(tx.Now()).Seconds())
+		return nil, errCodeResendTooSoon.With(int(time.UnixMilli(last).Add(wait).Sub(tx.Now()).Round(time.Second).Seconds()))
 	}
 	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: isKnown})
 	row.Until = tx.Now().Add(window).UnixMilli()
@@ -91,7 +97,7 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	return &pb.BeginAttemptResponse{RetryIn: uint32(codeBackoff(unanswered+1, pause) / time.Second)}, nil
 }
 
-// beginLong returns the long code that is valid now, or begins one.
+// beginLong returns the ID of the current long code, creating one if needed.
 func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResponse, error) {
 	sent, last := 0, int64(0)
 	for _, a := range row.Attempts {
@@ -103,7 +109,7 @@ func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResp
 		}
 	}
 	if sent >= maxLongCodes && within(tx, last, longCodePause) {
-		return nil, errTooMany()
+		return nil, errTooManySignInAttempts
 	}
 	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: id, At: tx.Now().UnixMilli(), LongCode: true})
 	row.Until = tx.Now().Add(day).UnixMilli()
@@ -111,19 +117,15 @@ func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResp
 	return &pb.BeginAttemptResponse{LongId: id}, nil
 }
 
-func errTooMany() error {
-	return entity.Errorf(entity.Exhausted, "there were too many attempts; try again later, or on a device on which you have signed in before")
-}
-
-// try does not refuse a wrong guess, because a refused command would not count it.
+// try records a guess. A wrong guess is not an error, because a failed command could not store it.
 func try(tx *entity.Tx, req *pb.TryCodeRequest) (*pb.TryCodeResponse, error) {
 	row, resp := attempts.Edit(tx), &pb.TryCodeResponse{}
 	switch i := slices.IndexFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return a.Id == req.Id }); {
 	case i < 0 || row.Attempts[i].WrongTries >= maxTries:
-		return nil, entity.Errorf(entity.Expired, "this code does not work any more; ask for a new one")
+		return nil, errCodeExpired
 	case req.Right:
 		resp.First, row.Attempts[i].Answered = !row.Attempts[i].Answered, true
-		if row.Attempts[i].LongCode { // It is unusual, and no carrier was asked just now about a new SIM card.
+		if row.Attempts[i].LongCode { // Flag the sign-in as unusual, because a reused code skips the SIM swap check.
 			resp.WrongTries = manyTries
 		}
 	case row.Attempts[i].LongCode:

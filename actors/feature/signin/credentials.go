@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// maxCredentials bounds the credentials of a user. 24: a passkey for each device, and all others.
+	// maxCredentials limits a user's credentials. It leaves room for a passkey on each device.
 	maxCredentials = 24
-	// maxLabelChars bounds the name of a passkey and the hint of a password.
+	// maxLabelChars limits the length of a passkey name or password hint.
 	maxLabelChars = 64
 )
 
-// listed returns the credentials that stay. The approval of a link is used once.
+// listed returns the user's credentials, excluding single-use QR code approvals.
 func listed(v entity.Viewer) []*pb.Credential {
 	return slices.DeleteFunc(user.Credentials.Edit(v).Credentials, func(c *pb.Credential) bool { return c.Method == pb.Credential_OTHER_DEVICE })
 }
@@ -83,7 +83,7 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 		add(tx, c, req.Replaces)
 	default:
 		if len(listed(tx)) == 0 {
-			setConfirmed(tx) // They can go on to add more.
+			setConfirmed(tx) // After the first credential, allow adding more without Confirm.
 		}
 		if err := beforeAdding(tx, c); err != nil {
 			return nil, err
@@ -95,7 +95,8 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 	return resp, nil
 }
 
-// replace adds a credential, and ends what the earlier one of its kind has begun.
+// replace adds c, and ends the confirmations, untrusted sign-ins and pending number change that may have
+// relied on the previous credential.
 func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
 	endConfirmations(tx)
 	if !allowsMultiple(c.Method) {
@@ -107,17 +108,17 @@ func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
 	add(tx, c, replaces)
 }
 
-// validateCredential returns an error if the user cannot have a credential.
+// validateCredential returns an error if c cannot be added to the account.
 func validateCredential(tx *entity.Tx, c *pb.Credential) error {
 	switch all := listed(tx); {
 	case utf8.RuneCountInString(c.Label) > maxLabelChars || strings.ContainsFunc(c.Label, unicode.IsControl):
-		return entity.Errorf(entity.Invalid, "a label or a hint has at most %d characters, in one line", maxLabelChars)
+		return errInvalidCredentialLabel.With(maxLabelChars)
 	case allowsMultiple(c.Method) && len(all) >= maxCredentials:
-		return entity.Errorf(entity.TooLarge, "you can have at most %d ways to sign in; remove one first", maxCredentials)
+		return errTooManyCredentials.With(maxCredentials)
 	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Method == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
-		return entity.Errorf(entity.Conflict, "the recovery address must differ from the one with which you sign in; otherwise one mailbox would be both factors")
+		return errRecoveryEmailNotDistinct
 	case c.Method == pb.Credential_RECOVERY_MAIL && user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil:
-		return entity.Errorf(entity.Conflict, "set a second password first")
+		return errTwoStepVerificationNotEnabled
 	}
 	return nil
 }
@@ -127,8 +128,9 @@ func allowsMultiple(way pb.Credential_Method) bool {
 	return way == pb.Credential_PASSKEY || way == pb.Credential_PROVIDER
 }
 
-// add stores a credential, in the place of an earlier one of its kind. Ids say which is older. It takes
-// over that of the earlier one, and an anchor that comes back gets its own.
+// add stores a credential, replacing the existing one if its method allows only one. IDs order credentials
+// by age: a replacement inherits its predecessor's ID, and a restored recovery credential gets its
+// original ID back.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, formerAnchor(tx).GetCredential()
 	old := pb.FindCredential(own.Credentials, c.Method, "")
@@ -169,7 +171,7 @@ func drop(tx *entity.Tx, c *pb.Credential) {
 	changed(tx, own, c.Method, pb.SecurityEntry_CREDENTIAL_REMOVED)
 }
 
-// unlist takes a credential out of a list and frees its name. A wait that was about it ends.
+// unlist removes c from own, releases its login name, and cancels any pending reset of it.
 func unlist(tx *entity.Tx, own *pb.OwnCredentials, c *pb.Credential) {
 	if c == nil {
 		return
@@ -215,22 +217,19 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 		}
 	}
 	if before && !canSignIn(tx, named) && tx.Caller().Key() == "" {
-		return nil, errLastMethod()
+		return nil, errLastSignInMethod
 	}
 	return &pb.RemoveCredentialResponse{}, nil
 }
 
-// canSignIn reports whether the user has a way in. A password needs a name that leads to it.
+// canSignIn reports whether the user has a usable sign-in method. A password alone is usable only with a
+// username.
 func canSignIn(v entity.Viewer, hasUsername bool) bool {
 	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool { return allowsSignIn(c, hasUsername) })
 }
 
 func allowsSignIn(c *pb.Credential, hasUsername bool) bool {
 	return c.Method.Leads() || c.Method == pb.Credential_PASSKEY || c.Method == pb.Credential_PASSWORD && hasUsername
-}
-
-func errLastMethod() error {
-	return entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
 }
 
 func beforeClaimName(tx *entity.Tx, _ *pb.ClaimNameRequest) error {
@@ -243,18 +242,20 @@ func beforeDropName(tx *entity.Tx, req *pb.DropNameRequest) error {
 	return err
 }
 
-// mayRename protects a username that leads to a password: without it the owner cannot sign in.
+// mayRename treats the username as a credential if the user has a password, because they may need both to
+// sign in.
 func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse, error) {
 	switch {
 	case v.Caller().Key() != "" || user.Credential(v, pb.Credential_PASSWORD) == nil:
 		return &pb.MayRenameResponse{}, nil
 	case req.Drops != "" && !canSignIn(v, false):
-		return nil, errLastMethod()
+		return nil, errLastSignInMethod
 	}
 	return &pb.MayRenameResponse{}, requireConfirmed(v)
 }
 
-// nameLost keeps no way back for a number that may have a new owner.
+// nameLost removes a credential that another account has taken. A dormant account cannot be recovered with
+// it afterward, because the number may have a new owner.
 func nameLost(tx *entity.Tx, req *pb.LoginNameLostRequest) (*pb.LoginNameLostResponse, error) {
 	for _, c := range user.Credentials.Edit(tx).Credentials {
 		if c.Name == req.Name && c.Method.Leads() {
@@ -267,7 +268,7 @@ func nameLost(tx *entity.Tx, req *pb.LoginNameLostRequest) (*pb.LoginNameLostRes
 	return &pb.LoginNameLostResponse{}, nil
 }
 
-// onAccountErased frees the names of an erased person.
+// onAccountErased releases an erased user's login names.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	all := user.Credentials.Edit(tx).Credentials
 	for _, f := range formerNames.Scan(tx, nil) {
@@ -282,14 +283,16 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// barName keeps a name that leaves the account from opening a new one, if the user is kept out of this one.
+// barName prevents a suspended, frozen or underage user from reusing a removed login name for a new
+// account.
 func barName(tx *entity.Tx, c *pb.Credential) {
 	if req := barFor(tx); req != nil {
 		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), req)
 	}
 }
 
-// barFor returns the bar for the user's names, or nil if they are not kept out.
+// barFor returns the request that bars the user's login names, or nil unless the user is suspended, frozen
+// or underage.
 func barFor(v entity.Viewer) *pb.BarNameRequest {
 	account, _ := user.Accounts.Get(v)
 	age, _ := user.Ages.Get(v)

@@ -12,13 +12,15 @@ import (
 )
 
 var dormantAfter = policy.NewDuration("number_trusted_for", 30*day, policy.Setting[time.Duration]{Min: 7 * day, Max: 3660 * day,
-	About: "is how long after the last use of an account its phone number alone opens it on a new device. 30 d: then carriers may give the number to somebody else."})
+	About: "is how long after an account's last use its phone number alone is enough to sign in on a new device. Carriers may reassign an " +
+		"unused number after 30 days."})
 
-// usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.
+// usedFor is how long a consumed proof is remembered. It exceeds the lifetime of any challenge and its
+// ticket.
 const usedFor = time.Hour
 
-// maxUsed bounds the proofs of a trusted device in that time, and of all others together with one
-// credential. So whoever has stolen one does not keep the owner from using the others.
+// maxUsed limits the proofs accepted within usedFor. Trusted devices are counted individually, and other
+// devices per credential, so one stolen credential cannot lock the owner out of the rest.
 const maxUsed = 30
 
 var used = entity.TableBy[pb.UsedProofKey]()
@@ -27,8 +29,8 @@ func getState(v *entity.View, _ *pb.GetLoginStateRequest) (*pb.GetLoginStateResp
 	if user.RequireSelf(v) != nil {
 		return &pb.GetLoginStateResponse{Exists: true, Erased: user.IsErased(v)}, nil
 	}
-	// A device that came by a link has no guesses of its own until it has proved something. Otherwise the
-	// thief of one device could link others to get more.
+	// A device linked by QR code gets its own attempt limit only after it verifies a credential. Otherwise
+	// an attacker could link more devices to get more guesses.
 	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.GetLoginStateResponse{
@@ -43,7 +45,7 @@ func dormant(v entity.Viewer) bool {
 	return account.GetCreatedAt() != 0 && v.Now().Sub(time.UnixMilli(account.UsedAt)) >= dormantAfter.Of(v)
 }
 
-// numberOnly reports whether nothing but a phone number speaks for the caller.
+// numberOnly reports whether the caller has proved only a phone number, on an untrusted device.
 func numberOnly(v entity.Viewer, first *pb.VerifiedProof) bool {
 	return first.Credential.Method == pb.Credential_PHONE && !isTrustedDevice(v)
 }
@@ -65,7 +67,7 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	}
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	if login := device.GetLogin(); login != nil && login.Id == req.First.Id && login.Rotations == 0 && (login.Reclaimed || !req.Reclaim) {
-		return &pb.SignInDeviceResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // The first reply was lost.
+		return &pb.SignInDeviceResponse{IssuedAt: issue(tx, login, device.City), Created: login.Created}, nil // This is a retry.
 	}
 	if req.Create {
 		if _, err := create(tx, &pb.CreateAccountRequest{First: req.First.Credential}); err != nil {
@@ -77,7 +79,7 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	anchored := same(with, req.First.Credential)
 	takes, away := req.Reclaim && anchored, !owns(tx, req.First)
 	if away && (!takes || formerAnchor(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
-		return nil, errProofUsed()
+		return nil, errProofAlreadyUsed
 	}
 	unlocks := takes && hasNewSecondPassword(tx)
 	if more := missingFactor(tx, req, unlocks); more != nil {
@@ -101,9 +103,9 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 	return &pb.SignInDeviceResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, Reclaimed: req.Reclaim}, req.City), Created: created}, nil
 }
 
-// missingFactor returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
-// may be the new owner of a number learns nothing about the account. With unlocks, the second password is not
-// asked for.
+// missingFactor returns a response that asks for more proof, or nil if none is needed. A passkey counts as
+// two factors. If the phone number may have been reassigned, the response contains no account details. If
+// unlocks is set, the second password is skipped.
 func missingFactor(tx *entity.Tx, req *pb.SignInDeviceRequest, unlocks bool) *pb.SignInDeviceResponse {
 	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
 	if unlocks {
@@ -124,8 +126,8 @@ func missingFactor(tx *entity.Tx, req *pb.SignInDeviceRequest, unlocks bool) *pb
 	}}
 }
 
-// useSecondFactor uses a second factor, if there is one. A code for the recovery address removes the second
-// password.
+// useSecondFactor validates and consumes a second factor, which may be nil. A code sent to the recovery
+// email also removes the second password.
 func useSecondFactor(tx *entity.Tx, p *pb.VerifiedProof) error {
 	switch {
 	case p == nil:
@@ -138,18 +140,19 @@ func useSecondFactor(tx *entity.Tx, p *pb.VerifiedProof) error {
 	case (p.Credential.Method == pb.Credential_SECOND_PASSWORD || p.Credential.Method == pb.Credential_PASSKEY) && owns(tx, p):
 		stopReset(tx)
 	default:
-		return entity.Errorf(entity.Denied, "use your second password, a passkey, or a code for your recovery address")
+		return errSecondFactorRequired
 	}
 	return consumeProof(tx, p)
 }
 
-// owns reports whether a proof is for a credential that the user has now.
+// owns reports whether p proves one of the user's current credentials.
 func owns(v entity.Viewer, p *pb.VerifiedProof) bool {
 	own, _ := user.Credentials.Get(v)
 	return p.Credential.Name != "" && pb.FindCredential(own.GetCredentials(), p.Credential.Method, p.Credential.Name) != nil
 }
 
-// consumeProof uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
+// consumeProof marks a proof as used, and rejects replays. It also rejects a passkey whose signature
+// counter has not increased, which indicates a cloned key.
 func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
 	lately, device := 0, fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
 	if isTrustedDevice(tx) || tx.Caller().Key() != "" {
@@ -157,21 +160,21 @@ func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
 	}
 	for key, row := range used.Scan(tx, nil) {
 		if key.Number == p.Id {
-			return errProofUsed()
+			return errProofAlreadyUsed
 		}
 		if row.Device == device && within(tx, row.Until-usedFor.Milliseconds(), usedFor) {
 			lately++
 		}
 	}
 	if lately >= maxUsed {
-		return entity.Errorf(entity.Exhausted, "there were too many sign-ins to this account; try again in an hour")
+		return errTooManySignIns
 	}
 	used.Put(tx, pb.UsedProofKey{Number: p.Id}, &pb.UsedProof{Until: tx.Now().Add(usedFor).UnixMilli(), Device: device})
 	own := user.Credentials.Edit(tx)
 	switch passkey := pb.FindCredential(own.Credentials, pb.Credential_PASSKEY, p.Credential.Name); {
 	case passkey == nil || passkey.Uses == 0 && p.Credential.Uses == 0:
 	case p.Credential.Uses <= passkey.Uses:
-		return entity.Errorf(entity.Denied, "this passkey seems to have been copied; sign in another way, and remove it")
+		return errPasskeyCloned
 	default:
 		passkey.Uses = p.Credential.Uses
 		user.Credentials.Put(tx, own)
@@ -179,12 +182,9 @@ func consumeProof(tx *entity.Tx, p *pb.VerifiedProof) error {
 	return nil
 }
 
-func errProofUsed() error {
-	return entity.Errorf(entity.Expired, "this does not work any more; begin again")
-}
-
-// rotate ends a device whose old token is used again: either the caller or whoever came first is a
-// thief. A token can be newer than the row after a backup was restored.
+// rotate advances the device's refresh token. Reuse of an old token means that it was stolen, so the
+// device is signed out. A token newer than the stored row is accepted, because that happens after a backup
+// is restored.
 func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 	device, _ := user.Devices.Get(tx, pb.DeviceKey(thisDevice(tx)))
 	login := device.GetLogin()
@@ -197,14 +197,14 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 		distrust(tx)
 		return &pb.RotateResponse{}, nil
 	}
-	if !within(tx, device.ConnectedAt, user.ConnectedAtPrecision) { // It stays known for as long as it is used.
+	if !within(tx, device.ConnectedAt, user.ConnectedAtPrecision) { // Keep the KnownDevice row from expiring.
 		putKnownDevice(tx, user.KnownDevices.Edit(tx, thisDevice(tx)))
 	}
 	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
 }
 
-// issue stores the login of the caller's device, and returns the time at which its access token is
-// issued. That is after all of its tokens that are dead, also if it was signed out just now.
+// issue stores the device's login, and returns the issue time for its access token in Unix milliseconds.
+// That time is later than the revocation cutoff, even if the device was signed out within the same second.
 func issue(tx *entity.Tx, login *pb.Login, city string) int64 {
 	key, now := pb.DeviceKey(thisDevice(tx)), tx.Now().Unix()
 	device := user.Devices.Edit(tx, key)

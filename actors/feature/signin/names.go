@@ -10,18 +10,18 @@ import (
 	"kith/actors/policy"
 )
 
-// reservedFor is how long a name leads to an account that does not exist yet. So two devices that sign
-// up with one address at once get one account, also if the server stops in between.
+// reservedFor is how long a login name is reserved during sign-up. The reservation ensures that concurrent
+// sign-ups with the same address create one account, even across a restart.
 const reservedFor = 10 * time.Minute
 
-// maxFormerHolders bounds the accounts to which a name leads back. Those that got it first count, so that a
-// thief cannot push out the owner's.
+// maxFormerHolders limits the accounts that one login name can recover. The accounts that added it first
+// take priority, so an attacker cannot displace the owner's.
 const maxFormerHolders = 8
 
 var erasedSuspensionTTL = policy.NewDuration("erased_suspension_ttl", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
-	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
-		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})
+	About: "is how long a suspended user's email address, phone number and external accounts cannot be reused after the account is " +
+		"deleted. Only their hashes are kept. Carriers may reassign an unused number after 30 days."})
 
 var (
 	holders       = entity.OneRow[pb.CredentialHolder]()
@@ -51,8 +51,8 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 	return resp, nil
 }
 
-// claim decides between two users who have the same name among their credentials: one of them loses it.
-// An account that exists wins against one that is only reserved.
+// claim assigns a login name. If two users claim it, the loser is told to remove the credential. An
+// existing account wins over a reservation.
 func claim(tx *entity.Tx, req *pb.ClaimLoginNameRequest) (*pb.ClaimLoginNameResponse, error) {
 	me, lost := tx.Caller(), &pb.LoginNameLostRequest{Name: req.Name}
 	switch old, held := holders.Get(tx); {

@@ -9,15 +9,17 @@ import (
 	"kith/actors/user"
 )
 
-// A change of the phone number needs a code for both. Whoever has lost the old one waits instead. Removing
-// a number needs neither, because a thief may have it; but then the next one waits.
+// Changing the phone number requires codes for both the old and the new number. If the old number is lost,
+// the change is delayed instead. Removing a number needs no code and is immediate, because an attacker may
+// control it, but adding the next number is then delayed.
 
 var numberDelay = policy.NewDuration("new_number_delay", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
-	About: "is how long somebody waits for a new phone number who cannot get a code for the old one. Meanwhile any of their devices can stop it. 7 d, like second_password_reset."})
+	About: "is the waiting period for a phone number change when the user cannot verify the old number. Any of their trusted devices can " +
+		"cancel the change meanwhile."})
 
 var newNumbers = entity.OneRow[pb.NewNumber]()
 
-// numberConfirmed reports whether the caller has lately had a code for the user's number.
+// numberConfirmed reports whether the caller's device recently verified the account's phone number.
 func numberConfirmed(v entity.Viewer) bool {
 	number := user.Credential(v, pb.Credential_PHONE)
 	device, _ := user.KnownDevices.Get(v, thisDevice(v))
@@ -25,8 +27,9 @@ func numberConfirmed(v entity.Viewer) bool {
 	return number != nil && (v.Caller().Key() != "" || at >= number.AddedAt && within(v, at, confirmedFor))
 }
 
-// noteNumber notes a proof for a credential of the user, if that is their number. So it is not lost, and a
-// number that waits for that reason is a thief's. No trust is needed to stop it: a thief can take that away.
+// noteNumber records that the device verified the account's phone number, if p is such a proof. This shows
+// that the number is not lost, so any pending number change is canceled. Untrusted devices may do this,
+// because an attacker can revoke the owner's trust.
 func noteNumber(tx *entity.Tx, p *pb.VerifiedProof) {
 	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); p.Credential.Method == pb.Credential_PHONE && tx.Caller().Key() == "" {
 		device.NumberConfirmedAt = tx.Now().UnixMilli()
@@ -35,8 +38,8 @@ func noteNumber(tx *entity.Tx, p *pb.VerifiedProof) {
 	}
 }
 
-// numberWaits reports whether the credential of a request is a number that has to wait. It returns an error
-// if the caller has to get a code for the old one first.
+// numberWaits reports whether req is a phone number change that must be delayed. It returns an error if
+// the caller must verify the old number first.
 func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 	switch {
 	case req.Proved.Credential.Method != pb.Credential_PHONE || tx.Caller().Key() != "" || numberConfirmed(tx):
@@ -44,18 +47,19 @@ func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 	case user.Credential(tx, pb.Credential_PHONE) == nil:
 		return within(tx, user.Credentials.Edit(tx).NumberRemovedAt, numberDelay.Of(tx)), nil
 	case !req.NumberLost:
-		return false, entity.Errorf(entity.Denied, "confirm your old number with a code first, or say that you have lost it")
+		return false, errOldNumberNotVerified
 	}
 	return true, requireNotNextAnchor(tx, user.Credential(tx, pb.Credential_PHONE))
 }
 
-// replacesOnlyMethod reports whether a request replaces a lost number, without which nothing can be confirmed.
+// replacesOnlyMethod reports whether req replaces a lost phone number that is the user's only credential.
+// Such a user has no way to call Confirm.
 func replacesOnlyMethod(tx *entity.Tx, req *pb.StoreCredentialRequest) bool {
 	all := listed(tx)
 	return req.NumberLost && req.Proved.Credential.Method == pb.Credential_PHONE && len(all) == 1 && all[0].Method == pb.Credential_PHONE && !numberConfirmed(tx)
 }
 
-// beginNewNumber begins the wait, also if another number was waiting.
+// beginNewNumber schedules a phone number change, replacing any pending one.
 func beginNewNumber(tx *entity.Tx, req *pb.StoreCredentialRequest) {
 	end, _ := tx.WaitUntil(tx.MaxNow().Add(numberDelay.Of(tx)), numberDelay.Of(tx), &pb.TakeNewNumberRequest{})
 	c := req.Proved.Credential.CloneVT()
@@ -64,7 +68,8 @@ func beginNewNumber(tx *entity.Tx, req *pb.StoreCredentialRequest) {
 	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
 }
 
-// cancelNewNumberOnSignOut ends the wait of a new number together with the device that has asked for it, however that ends.
+// cancelNewNumberOnSignOut cancels a pending number change when the device that requested it is signed out
+// for any reason.
 func cancelNewNumberOnSignOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	row, _ := newNumbers.Get(tx)
 	if by := row.GetCredential().GetAddedBy(); by == out.DeviceId || out.DeviceId == "" && by != tx.Caller().Device {
@@ -89,7 +94,8 @@ func dropNewNumber(tx *entity.Tx) {
 	}
 }
 
-// takeNewNumber may run early. If another account uses the number by then, the old one stays.
+// takeNewNumber completes a pending number change, or cancels it if another account now uses the new
+// number. It reschedules itself if the timer fires early.
 func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumberResponse, error) {
 	resp, row := &pb.TakeNewNumberResponse{}, newNumbers.Edit(tx)
 	if row.Credential == nil {
@@ -107,7 +113,7 @@ func takeNewNumber(tx *entity.Tx, req *pb.TakeNewNumberRequest) (*pb.TakeNewNumb
 	}
 	switch {
 	case err != nil:
-		return nil, entity.Errorf(entity.Overloaded, "it is not known who has the number: %s", err)
+		return nil, errNumberLookupFailed.With(err)
 	case holder.GetYes() || held.Reserved || held.BarredUntil != 0:
 		dropNewNumber(tx)
 	default:

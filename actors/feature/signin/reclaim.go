@@ -1,7 +1,6 @@
 package signin
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -10,14 +9,16 @@ import (
 	"kith/actors/user"
 )
 
-// To take an account back is one step, so that there is no order to get wrong and no gap for a thief to act in:
-// all other devices are signed out, and only the anchor and a second password that guards stay. If the device has
-// to wait, so does this. It then goes on whatever happens to that device, and no credential can change meanwhile.
+// Account recovery is atomic, so an attacker has no chance to react. It signs out all other devices and
+// removes every credential except the recovery credential and an established second password. If the
+// requesting device is on probation, recovery is delayed until the probation ends. It then completes even
+// if that device was signed out, and credentials cannot change in the meantime.
 
 var reclaims = entity.OneRow[pb.Reclaim]()
 
-// beginReclaim is called when the caller's device has signed in with the anchor. If another device has begun,
-// the caller's takes its place, and the time stays. With unlocks the second password goes, too.
+// beginReclaim starts account recovery after a sign-in with the recovery credential. If a recovery is
+// already pending, the caller's device takes it over without extending the delay. If unlocks is set, the
+// recovery also removes the second password.
 func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	user.CancelDeletion(tx)
 	dropNewNumber(tx)
@@ -29,8 +30,8 @@ func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	case !user.OnProbation(tx, device):
 		reclaimAccount(tx, row)
 		return nil
-	case within(tx, max(own.ReclaimStoppedAt, own.ReclaimedAt), confirmedFor): // Its owner may be changing a password that others know.
-		return entity.Errorf(entity.Exhausted, "a reclaim of this account has just ended; try again in %d minutes", confirmedFor/time.Minute)
+	case within(tx, max(own.ReclaimStoppedAt, own.ReclaimedAt), confirmedFor): // Give the owner time to change a leaked password.
+		return errAccountRecoveryCooldown.With(int(confirmedFor / time.Minute))
 	case begun:
 		row.At = min(row.At, old.At)
 	}
@@ -42,7 +43,7 @@ func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	return nil
 }
 
-// scheduleReclaim stores a row and sets its timer, unless its time is over.
+// scheduleReclaim reports whether the recovery is due. If not, it stores the row and sets its timer.
 func scheduleReclaim(tx *entity.Tx, row *pb.Reclaim) (over bool) {
 	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.FinishReclaimRequest{})
 	if row.At = end.UnixMilli(); !over {
@@ -51,13 +52,14 @@ func scheduleReclaim(tx *entity.Tx, row *pb.Reclaim) (over bool) {
 	return over
 }
 
-// finishReclaim runs as the device that has last asked. It may run early.
+// finishReclaim completes a pending recovery, on behalf of the device that last requested it. It
+// reschedules itself if the timer fires early.
 func finishReclaim(tx *entity.Tx, _ *pb.FinishReclaimRequest) (*pb.FinishReclaimResponse, error) {
 	switch row := reclaims.Edit(tx); {
 	case row.Credential == nil || row.Device != tx.Caller().Device || !scheduleReclaim(tx, row):
 	case owns(tx, &pb.VerifiedProof{Credential: row.Credential}):
 		reclaimAccount(tx, row)
-	default: // Another account has got the name. Without it no way in would be left.
+	default: // Another account took the credential, so recovery would leave no way to sign in.
 		dropReclaim(tx)
 	}
 	return &pb.FinishReclaimResponse{}, nil
@@ -79,7 +81,8 @@ func reclaimAccount(tx *entity.Tx, row *pb.Reclaim) {
 	changed(tx, own, row.Credential.Method, pb.SecurityEntry_RECLAIMED)
 }
 
-// rejectReclaim needs the anchor, and no trust: a thief can take that away.
+// rejectReclaim cancels a pending recovery. It requires the recovery credential but not a trusted device,
+// because an attacker can revoke the owner's trust.
 func rejectReclaim(tx *entity.Tx, req *pb.RejectReclaimRequest) (*pb.RejectReclaimResponse, error) {
 	if err := requireSignedIn(tx); err != nil {
 		return nil, err
@@ -87,7 +90,7 @@ func rejectReclaim(tx *entity.Tx, req *pb.RejectReclaimRequest) (*pb.RejectRecla
 	row, ok := reclaims.Get(tx)
 	switch {
 	case !ok:
-		return nil, entity.Errorf(entity.NotFound, "nobody is taking this account back")
+		return nil, errAccountRecoveryNotFound
 	case tx.Caller().Key() != "":
 		dropReclaim(tx)
 		return &pb.RejectReclaimResponse{}, nil
@@ -121,17 +124,20 @@ func forgetReclaim(tx *entity.Tx) {
 	}
 }
 
-// requireNoReclaim returns an error while the account is being taken back, except for a server key.
+// requireNoReclaim returns an error while account recovery is pending. Server keys are exempt.
 func requireNoReclaim(v entity.Viewer) error {
 	if row, ok := reclaims.Get(v); ok && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", user.FormatTime(row.At))
+		return errAccountRecoveryInProgress.With(user.FormatTime(row.At))
 	}
 	return nil
 }
 
 func errNoAnchor(anchor *pb.Credential) error {
 	if anchor == nil {
-		return entity.Errorf(entity.Denied, "nothing can take this account back yet: sign in, and remove the devices and the ways to sign in that are not yours")
+		return errAccountRecoveryUnavailable
 	}
-	return entity.Errorf(entity.Denied, "this needs %s", cmp.Or(anchor.Label, "your password"))
+	if anchor.Label == "" {
+		return errRecoveryPasswordRequired
+	}
+	return errRecoveryCredentialRequired.With(anchor.Label)
 }

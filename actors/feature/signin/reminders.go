@@ -10,15 +10,16 @@ import (
 	"kith/actors/user"
 )
 
-// Whoever holds an unlocked phone can let a device of their own in, and answer the warning. So each new
-// device is asked about again when the phone is back with its owner, and no earlier answer counts for that.
-// Asking for a confirmation before a link would not do: the code for it arrives on the same phone.
+// An attacker holding an unlocked phone can link their own device and dismiss the warning. The user is
+// therefore asked about each new device again a few hours later, when they probably have the phone back.
+// Requiring a code before linking would not help, because the code arrives on the same phone.
 
 var remindAfter = policy.NewDuration("new_device_reminder", 3*time.Hour, policy.Setting[time.Duration]{Min: time.Second, Max: user.MaxProbation,
-	About: "is how long after a sign-in on a new device the other devices ask about it again, whatever was answered before. " +
-		"3 h: whoever had borrowed an unlocked phone has given it back."})
+	About: "is how long after a sign-in on a new device the user is asked to confirm it again, even if it was already approved. The delay " +
+		"catches approvals made by someone who borrowed an unlocked phone."})
 
-// remind runs when the reminder of the caller's device is due. It may run early.
+// remind notifies the user's devices that the reminder about the caller's device is due. It reschedules
+// itself if the timer fires early.
 func remind(tx *entity.Tx, _ *pb.RemindOfDeviceRequest) (*pb.RemindOfDeviceResponse, error) {
 	switch device, _ := user.KnownDevices.Get(tx, thisDevice(tx)); {
 	case device.GetReminder() == nil:
@@ -34,16 +35,16 @@ func remindLater(tx *entity.Tx, mine *pb.KnownDevice) {
 	tx.TellAt(thisDevice(tx).AppendTo(nil), time.UnixMilli(mine.Reminder.At).Add(remindAfter.Of(tx)), &pb.RemindOfDeviceRequest{})
 }
 
-// reminded reports whether the caller is asked again about a device. Younger ones are, too: a thief can sign
-// the phone out and link it again.
+// reminded reports whether the caller should show the reminder about device. Newer devices also show it,
+// because an attacker can make the owner's phone look new by signing it out and linking it again.
 func reminded(v entity.Viewer, key pb.KnownDeviceKey, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Reminder != nil && !within(v, device.Reminder.At, remindAfter.Of(v)) &&
 		key != thisDevice(v) && !user.OnProbation(v, mine) && !slices.Contains(device.AcceptedBy, v.Caller().Device)
 }
 
-// endReminder ends the reminder of a device. If the caller's has one itself, it may be the thief's other
-// device, and ends it only for itself.
+// endReminder dismisses the reminder about device. If the caller's own device is still unconfirmed, it may
+// also be the attacker's, so the reminder is dismissed only there.
 func endReminder(tx *entity.Tx, device *pb.KnownDevice) {
 	if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); mine.GetReminder() == nil {
 		device.Reminder, device.AcceptedBy = nil, nil

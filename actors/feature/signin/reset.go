@@ -10,16 +10,17 @@ import (
 )
 
 var resetDelay = policy.NewDuration("second_password_reset", 7*day, policy.Setting[time.Duration]{Min: day, Max: 30 * day,
-	About: "is how long somebody waits who has lost their second password and its recovery address. Meanwhile any of their devices can stop it. 7 d, as in Telegram and Signal."})
+	About: "is the waiting period for resetting a forgotten second password without the recovery email. Any of the user's trusted devices " +
+		"can cancel the reset meanwhile. The default matches Telegram and Signal."})
 
 func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, error) {
 	switch {
 	case !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}):
-		return nil, errProofUsed()
+		return nil, errProofAlreadyUsed
 	case reclaims.Has(tx):
 		return nil, requireNoReclaim(tx)
 	case req.First.Credential.Method == pb.Credential_OTHER_DEVICE:
-		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
+		return nil, errResetRequiresSignedInDevice
 	}
 	if err := requireNotNextAnchor(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {
 		return nil, err
@@ -43,7 +44,8 @@ func setReset(tx *entity.Tx, req *pb.SetResetRequest) (*pb.SetResetResponse, err
 	return &pb.SetResetResponse{}, nil
 }
 
-// beginReset begins the wait. One that has begun only begins again for somebody who proves more.
+// beginReset schedules a reset of the second password. A pending reset is restarted only if it was based
+// on a phone number alone and the new request has stronger proof.
 func beginReset(tx *entity.Tx, numberOnly bool) *pb.OwnCredentials {
 	own := user.Credentials.Edit(tx)
 	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil || own.ResetAt != 0 && (numberOnly || !own.NumberOnly) {
@@ -63,7 +65,8 @@ func stopReset(tx *entity.Tx) {
 	}
 }
 
-// endReset may run early, and after a clock was ahead the row may say a time that is far too late.
+// endReset completes a pending reset. It reschedules itself if the timer fires early, and caps a deadline
+// that was stored while the clock was ahead.
 func endReset(tx *entity.Tx, req *pb.EndResetRequest) (*pb.EndResetResponse, error) {
 	own := user.Credentials.Edit(tx)
 	if own.ResetAt == 0 {

@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// manyTries wrong codes or passwords, and manyDevices new ones in an hour, make a sign-in unusual.
+	// A sign-in is unusual after manyTries wrong codes or passwords, or after manyDevices new devices
+	// within an hour.
 	manyTries, manyDevices = 3, 2
-	// fastestKmPerHour is the speed of a plane.
+	// fastestKmPerHour is the threshold for impossible travel, about the speed of an airliner.
 	fastestKmPerHour = 1000
 )
 
-// riskSignals returns what is unusual about a sign-in on a new device.
+// riskSignals returns the risk factors of a sign-in on a new device.
 func riskSignals(tx *entity.Tx, req *pb.SignInDeviceRequest) (all []pb.SecurityEntry_Risk) {
 	usualNetwork, tooFar, lately := false, false, 0
 	for _, d := range user.KnownDevices.Scan(tx, nil) {
@@ -45,7 +46,7 @@ func riskSignals(tx *entity.Tx, req *pb.SignInDeviceRequest) (all []pb.SecurityE
 	return all
 }
 
-// minTravelTime returns the shortest time from one region to another; 0 if one is unknown.
+// minTravelTime returns the shortest possible travel time between two regions, or 0 if either is unknown.
 func minTravelTime(from, to *pb.Region) time.Duration {
 	if from == nil || to == nil {
 		return 0

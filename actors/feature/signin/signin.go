@@ -8,7 +8,7 @@
 //   - trust.go restricts new devices; reminders.go and unrecognized_devices.go review them.
 //   - credentials.go and numbers.go change credentials and the phone number.
 //   - reset.go resets a lost second password.
-//   - anchor.go and reclaim.go let the owner reclaim a hijacked account.
+//   - anchor.go and reclaim.go let the owner recover a hijacked account.
 package signin
 
 import (
@@ -20,7 +20,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is signing in.
+// Feature registers the Logins and Credentials handlers and their hooks.
 var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(begin),
 	entity.Command(try),
@@ -73,14 +73,15 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 
 const day = 24 * time.Hour
 
-// within reports whether a time in Unix milliseconds was less than a span ago. One in the future was
-// written by a clock that was ahead, and does not count.
+// within reports whether at, in Unix milliseconds, is less than span in the past. It returns false for
+// future times, which were stored while the clock was ahead.
 func within(v entity.Viewer, at int64, span time.Duration) bool {
 	ago := v.Now().Sub(time.UnixMilli(at))
 	return ago >= 0 && ago < span
 }
 
-// log never ends a page between entries of the same time, so the time is its cursor.
+// log returns a page of the security log. The cursor is a timestamp, so entries with the same time are
+// never split across pages.
 func log(v *entity.View, req *pb.SecurityLogRequest) (*pb.SecurityLogResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err

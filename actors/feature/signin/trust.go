@@ -14,15 +14,16 @@ import (
 )
 
 var probation = policy.NewDuration("unusual_sign_in_delay", day, policy.Setting[time.Duration]{Min: 0, Max: user.MaxProbation,
-	About: "is how long a new device cannot change how its user signs in, sign others out or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
-		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
+	About: "is how long a new device is restricted after a risky single-factor sign-in, which gives the owner time to see the warning. " +
+		"The device cannot change credentials, sign out other devices or delete the account. Another device can lift the restriction " +
+		"early."})
 
 const (
-	// confirmedFor is how long after a proof a device can change credentials.
+	// confirmedFor is how long a device can change credentials after authenticating.
 	confirmedFor = 10 * time.Minute
-	// maxFormer bounds the known devices that are not signed in.
+	// maxFormer limits how many signed-out devices are remembered.
 	maxFormer = 16
-	// maxWaiting bounds those that are signed in and wait, so that they cannot push the others out.
+	// maxWaiting limits the signed-in devices on probation, so that they cannot crowd out trusted ones.
 	maxWaiting = 2
 )
 
@@ -40,13 +41,14 @@ func putKnownDevice(tx *entity.Tx, device *pb.KnownDevice) {
 	}
 }
 
-// isTrustedDevice reports whether the caller's device is known, and does not wait.
+// isTrustedDevice reports whether the caller's device is known and not on probation.
 func isTrustedDevice(v entity.Viewer) bool {
 	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	return ok && !user.OnProbation(v, device)
 }
 
-// distrust is for a device whose secrets were copied. A warning about it stays.
+// distrust revokes the trust of the caller's device after its tokens were stolen. It keeps any unreviewed
+// warning about the device.
 func distrust(tx *entity.Tx) {
 	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); device.Unusual == nil && device.Reminder == nil {
 		user.KnownDevices.Delete(tx, thisDevice(tx))
@@ -56,8 +58,8 @@ func distrust(tx *entity.Tx) {
 	}
 }
 
-// recordSignIn records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
-// except with two factors.
+// recordSignIn logs a sign-in and decides whether the device goes on probation. Signing in again ends a
+// probation only with two factors.
 func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	way, device := req.First.Credential.Method, user.KnownDevices.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Method: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
@@ -91,7 +93,8 @@ func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	noteNumber(tx, req.First)
 }
 
-// endWaiting makes room for one more device that waits. Those that have not connected since their wait count, too.
+// endWaiting signs out devices on probation to make room for one more. It includes over-limit devices that
+// have not connected since their probation ended.
 func endWaiting(tx *entity.Tx) {
 	var waiting []string
 	for key, d := range user.KnownDevices.Scan(tx, nil) {
@@ -104,8 +107,8 @@ func endWaiting(tx *entity.Tx) {
 	}
 }
 
-// forgetFormer keeps the devices that are not signed in few. Those that nobody has recognized go first,
-// so that a stranger cannot push out the owner's.
+// forgetFormer trims the signed-out known devices to maxFormer. Unrecognized devices are deleted first, so
+// that an attacker cannot displace the owner's.
 func forgetFormer(tx *entity.Tx) {
 	var former []pb.KnownDeviceKey
 	rank := map[pb.KnownDeviceKey]int64{}
@@ -122,7 +125,7 @@ func forgetFormer(tx *entity.Tx) {
 	}
 }
 
-// requireSignedIn returns an error if the caller's device was signed out while its request was on the way.
+// requireSignedIn returns an error if the caller's device was signed out while the request was in flight.
 func requireSignedIn(v entity.Viewer) error {
 	if err := user.RequireSelf(v); err != nil || v.Caller().Key() != "" {
 		return err
@@ -133,19 +136,20 @@ func requireSignedIn(v entity.Viewer) error {
 	return nil
 }
 
-// requireTrusted also returns an error if the caller's device has to wait after an unusual sign-in.
+// requireTrusted returns an error if the caller's device is signed out, or on probation after an unusual
+// sign-in.
 func requireTrusted(v entity.Viewer) error {
 	if err := requireSignedIn(v); err != nil || v.Caller().Key() != "" {
 		return err
 	}
 	if device, _ := user.KnownDevices.Get(v, thisDevice(v)); user.OnProbation(v, device) {
-		return entity.Errorf(entity.Denied, "this device is new: say on another one that it is yours, or wait until %s", user.FormatTime(device.TrustedAt))
+		return errDeviceNotTrusted.With(user.FormatTime(device.TrustedAt))
 	}
 	return nil
 }
 
-// beforeWithdrawConsent keeps an untrusted device from turning off the security alerts of the others:
-// withdrawing the consent to push deletes the tokens of all devices.
+// beforeWithdrawConsent prevents an untrusted device from silencing security alerts. Withdrawing the push
+// consent would delete the push tokens of all devices.
 func beforeWithdrawConsent(tx *entity.Tx, req *pb.WithdrawConsentRequest) error {
 	if req.Purpose != "push" {
 		return nil
@@ -153,7 +157,8 @@ func beforeWithdrawConsent(tx *entity.Tx, req *pb.WithdrawConsentRequest) error 
 	return requireTrusted(tx)
 }
 
-// confirmed reports whether the caller has lately proved who they are, or has nothing to prove it with.
+// confirmed reports whether the caller authenticated recently, uses a server key, or has no credentials to
+// authenticate with.
 func confirmed(v entity.Viewer) bool {
 	device, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return v.Caller().Key() != "" || len(listed(v)) == 0 || within(v, device.GetConfirmedAt(), confirmedFor)
@@ -163,7 +168,7 @@ func requireConfirmed(v entity.Viewer) error {
 	if err := cmp.Or(requireTrusted(v), requireNoReclaim(v)); err != nil || confirmed(v) {
 		return err
 	}
-	return entity.Errorf(entity.Denied, "confirm first that it is you (Credentials.Confirm)")
+	return errIdentityConfirmationRequired
 }
 
 func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginResponse, error) {
@@ -174,11 +179,11 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	case twoSteps && !onlyNumber:
 		err = useSecondFactor(tx, req.Proved)
 	case owns(tx, req.Proved) && tooWeak(tx, req.Proved) && !req.Number:
-		err = entity.Errorf(entity.Denied, "this is too new in your account to confirm a change; use your password or your passkey")
+		err = errCredentialTooNew
 	case owns(tx, req.Proved) && req.Proved.Credential.Method != pb.Credential_OTHER_DEVICE:
 		err = consumeProof(tx, req.Proved)
 	default:
-		err = entity.Errorf(entity.Denied, "this does not belong to your account")
+		err = errCredentialNotOwned
 	}
 	if err != nil {
 		return nil, err
@@ -196,19 +201,20 @@ func setConfirmed(tx *entity.Tx) {
 	}
 }
 
-// mayReviewDevice reports whether the caller is asked about the unusual sign-in of a device. Only older ones
-// are, so that a stranger with two devices cannot end the warning about each of them with the other.
+// mayReviewDevice reports whether the caller may review device's unusual sign-in. Only older devices may,
+// so that an attacker's two devices cannot approve each other.
 func mayReviewDevice(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.OnProbation(v, mine) && vouched(v, mine)
 }
 
-// vouched reports whether the owner has accepted the caller's device, or has no older one on which they could.
+// vouched reports whether the owner has accepted the caller's device, or has no older device from which to
+// accept it.
 func vouched(v entity.Viewer, device *pb.KnownDevice) bool {
 	return accepted(v, device) || !hasOlderDevice(v, device.AddedAt)
 }
 
-// accepted reports whether there is no warning about a device, or none about the one that has linked it.
+// accepted reports whether device has no unreviewed warning, or was linked by a device that has none.
 func accepted(v entity.Viewer, device *pb.KnownDevice) bool {
 	if device.GetUnusual() == nil || device.ApprovedBy == "" {
 		return device.GetUnusual() == nil
@@ -217,7 +223,8 @@ func accepted(v entity.Viewer, device *pb.KnownDevice) bool {
 	return ok && by.Unusual == nil
 }
 
-// hasOlderDevice reports whether another device is signed in that came before a time, or with a token of the app.
+// hasOlderDevice reports whether another signed-in device was added before at. A device with an app-issued
+// token always counts as older.
 func hasOlderDevice(v entity.Viewer, at int64) bool {
 	for key := range user.Devices.Scan(v, nil) {
 		if d, _ := user.KnownDevices.Get(v, pb.KnownDeviceKey(key)); key.Device != v.Caller().Device && d.GetAddedAt() < at {
@@ -232,13 +239,13 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 		return nil, err
 	}
 	if !entity.ValidDevice(req.DeviceId) {
-		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
+		return nil, entity.ErrInvalidDeviceID
 	}
 	key := pb.KnownDeviceKey{Device: req.DeviceId}
 	device := user.KnownDevices.Edit(tx, key)
 	switch warned, again := mayReviewDevice(tx, device), reminded(tx, key, device); {
 	case !warned && !again:
-		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
+		return &pb.RecognizeDeviceResponse{}, nil // Already reviewed on another device.
 	case req.Stranger:
 		rejectDevice(tx, key, device.AddedAt)
 	default:
@@ -255,8 +262,9 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 	return &pb.RecognizeDeviceResponse{}, nil
 }
 
-// revokeTrustOnSignOut withdraws the approval of a link, which that device may have given. A device that a trusted
-// one has signed out may be stolen, so it is a stranger again.
+// revokeTrustOnSignOut cancels any QR code approval, which the signed-out device may have given. If a
+// trusted device requested the sign-out, the signed-out device may be stolen, so it also loses its known
+// status.
 func revokeTrustOnSignOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	drop(tx, user.Credential(tx, pb.Credential_OTHER_DEVICE))
 	if out.Replaced || requireTrusted(tx) != nil {
@@ -285,7 +293,7 @@ func beforeDownloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) error {
 	return trusted(tx, req)
 }
 
-// beforeSignOutDevice keeps a device that waits from keeping the owner out until its wait is over.
+// beforeSignOutDevice prevents a device on probation from signing out the owner's devices.
 func beforeSignOutDevice(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {
 	if req.GetDeviceId() == tx.Caller().Device {
 		return nil

@@ -8,23 +8,24 @@ import (
 	"kith/actors/user"
 )
 
-// endConfirmations makes all other devices prove again who uses them: their last proof may be the reason
-// for a change of credentials.
+// endConfirmations requires all other devices to re-authenticate after a credential change, because they
+// may have used the compromised credential.
 func endConfirmations(tx *entity.Tx) {
 	for _, key := range others(tx, func(d *pb.KnownDevice) bool { return within(tx, d.ConfirmedAt, confirmedFor) }) {
 		device := user.KnownDevices.Edit(tx, key)
-		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would say that it has never proved anything.
+		device.ConfirmedAt = tx.Now().Add(-confirmedFor).UnixMilli() // Zero would mean that the device never authenticated.
 		user.KnownDevices.Put(tx, key, device)
 	}
 }
 
-// signOutProbationary signs out the devices that wait, and came in a way whose credential is gone.
+// signOutProbationary signs out the other devices on probation that signed in with the given method.
 func signOutProbationary(tx *entity.Tx, way pb.Credential_Method) {
 	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetMethod() == way })...)
 }
 
-// rejectDevice ends the device of a stranger, and later ones that the owner has not accepted. Following
-// ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
+// rejectDevice signs out an attacker's device and all newer unaccepted devices, and removes the
+// credentials that they added. Following the ApprovedBy chain would miss some, because the attacker can
+// sign out an intermediate device or use a passkey.
 func rejectDevice(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 	signOutAndForget(tx, stranger)
 	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && mayReviewDevice(tx, d) && !accepted(tx, d) })...)
@@ -37,8 +38,9 @@ func rejectDevice(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
 	}
 }
 
-// removableUnconfirmed reports whether a credential may be removed without a confirmation. Whoever has found an old
-// phone can call the owner a stranger, and must neither be left with less to prove, nor change the anchor.
+// removableUnconfirmed reports whether c may be removed without re-authentication. An attacker with the
+// owner's old phone can report the owner's new device as a stranger, so the removal must not weaken
+// sign-in or change the recovery credential.
 func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
 	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
@@ -46,12 +48,12 @@ func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
 	case c.Method == pb.Credential_SECOND_PASSWORD, same(with, c), same(nextAnchor(tx), c):
 		return false
 	case name != nil && tooWeak(tx, &pb.VerifiedProof{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
-		return false // Without it the new name would be the anchor.
+		return false // Removing c would make the new login name the recovery credential.
 	}
 	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return allowsSignIn(other, named) })
 }
 
-// adopt makes the credentials that a device has added the owner's.
+// adopt marks the credentials added by device as accepted by the owner.
 func adopt(tx *entity.Tx, device string) {
 	own := user.Credentials.Edit(tx)
 	for _, c := range own.Credentials {
@@ -72,7 +74,7 @@ func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.Know
 	return keys
 }
 
-// signOutAndForget signs devices out, if they have not left by themselves, and forgets them.
+// signOutAndForget signs out the given devices and deletes their KnownDevice rows.
 func signOutAndForget(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
 	for _, key := range keys {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: key.Device}, pb.SecurityEntry_SIGNED_OUT)

@@ -43,8 +43,8 @@ func changes(before, after string) (all []*pb.TermsChange) {
 	return all
 }
 
-// lcsTable returns how many paragraphs old[i:] and now[j:] have in common, in order. The texts
-// have a few hundred at most (see package policies).
+// lcsTable returns a table whose entry [i][j] is the length of the longest common subsequence of old[i:]
+// and now[j:]. Its quadratic size is acceptable, because terms have at most a few hundred paragraphs.
 func lcsTable(old, now []string) [][]uint16 {
 	common := make([][]uint16, len(old)+1)
 	for i := range common {

@@ -11,7 +11,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the feature of terms.
+// Feature registers the Terms service.
 var Feature = entity.Feature{Name: "terms", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(accept),
@@ -31,7 +31,7 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 	}
 	switch {
 	case shown == nil && req.Version != 0:
-		return nil, entity.Errorf(entity.NotFound, "there is no version %d of the terms", req.Version)
+		return nil, errTermsVersionNotFound.With(req.Version)
 	case shown == nil:
 		return &pb.GetTermsResponse{}, nil
 	}
@@ -49,7 +49,7 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 	return resp, nil
 }
 
-// textIn returns the text in a language such as "zh-CN", or else the first one.
+// textIn returns the text for a language tag such as "zh-CN", falling back to the version's first text.
 func textIn(version *policy.TermsVersion, language string) policy.TermsText {
 	short, _, _ := strings.Cut(strings.ToLower(language), "-")
 	for _, text := range version.Texts {
@@ -67,11 +67,11 @@ func accept(tx *entity.Tx, req *pb.AcceptTermsRequest) (*pb.AcceptTermsResponse,
 	current := tx.Policy().Terms.Current(tx.Now())
 	switch {
 	case current == nil:
-		return nil, entity.Errorf(entity.NotFound, "this server has no terms")
+		return nil, errTermsNotConfigured
 	case req.Version == 0:
-		return nil, entity.Errorf(entity.Invalid, "version is missing: send that of the text which was shown, from Terms.Get")
+		return nil, entity.ErrFieldRequired.With("version")
 	case req.Version != current.Number:
-		return nil, entity.Errorf(entity.Conflict, "the terms have changed; read version %d before you accept it", current.Number)
+		return nil, errTermsChanged.With(current.Number)
 	case user.LastConsent(tx, user.Terms).GetVersion() == req.Version:
 		return &pb.AcceptTermsResponse{}, nil
 	}

@@ -9,17 +9,17 @@ import (
 	"kith/actors/policy"
 )
 
-// Checked turns on the check of messages by the tenant's webhook before they are accepted.
-// With CheckRequired, a message is refused if the webhook does not answer.
+// CheckEnabled makes the tenant's webhook check each message before it is accepted. If CheckRequired is
+// also set, messages are rejected when the webhook does not respond.
 var (
 	CheckEnabled = policy.NewBool("checked", false, policy.Setting[bool]{ServerSet: true,
-		About: "says that the tenant's webhook checks each message before it is accepted."})
+		About: "makes the tenant's webhook check each message before it is accepted."})
 	CheckRequired = policy.NewBool("check_required", false, policy.Setting[bool]{ServerSet: true,
-		About: "says that a message is refused if the webhook does not answer."})
+		About: "rejects a message if the webhook that checks it does not respond."})
 )
 
-// checkSent checks a new message. A forwarded message was already checked in its original
-// conversation, and a generated one by the reviewer, before its pieces were shown.
+// checkSent checks a new message. It skips forwarded messages, which were checked in their original
+// conversation, and generated ones, which were moderated before they were streamed.
 func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
 		return nil
@@ -27,7 +27,7 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})
 }
 
-// checkSaid checks what is said in a room. The question is not stored, and not repeated.
+// checkSaid checks a room message. The check is neither stored nor retried.
 func checkSaid(tx *entity.Tx, said *pb.RoomMessage) error {
 	if !CheckEnabled.Of(tx) {
 		return nil
@@ -43,24 +43,24 @@ func checkRescheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) error {
 	return checkAhead(tx, req.Content)
 }
 
-// checkAhead checks a message that is to be sent later, unless the command refuses it anyway.
+// checkAhead checks content before its command runs. It skips the check if the command will fail anyway.
 func checkAhead(tx *entity.Tx, content *pb.Content) error {
 	if !CheckEnabled.Of(tx) || content == nil {
 		return nil
 	}
 	if _, err := conversation.RequireMember(tx); err != nil || conversation.ValidateContent(tx, content) != nil {
-		return nil //nolint:nilerr // The command says why.
+		return nil //nolint:nilerr // The command returns this error itself.
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: content})
 }
 
-// checkExplanation checks the explanation of a quiz, which its message must not give away. It is a text
-// of its own, and not a new field, so that an endpoint which knows nothing of polls reads it.
+// checkExplanation checks a quiz's explanation, which is hidden from the poll message. It is sent as a
+// plain text message, so that endpoints without poll support still check it.
 func checkExplanation(tx *entity.Tx, req *pb.CreatePollRequest) error {
 	return checkExtraText(tx, req.Quiz.GetExplanation())
 }
 
-// checkAddress and checkNewAddress do the same for the address of a meetup.
+// checkAddress checks a new meetup's address as a separate text message.
 func checkAddress(tx *entity.Tx, req *pb.CreateMeetupRequest) error {
 	return checkExtraText(tx, req.Address)
 }
@@ -79,13 +79,13 @@ func checkExtraText(tx *entity.Tx, text string) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: pb.TextContent(text)})
 }
 
-// checkAdded checks what is added to an album, as if it were sent as one message.
+// checkAdded checks new album items as if they were sent in one message.
 func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
 	if !CheckEnabled.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAlbumItemsPerCall {
 		return nil
 	}
 	if _, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS); err != nil {
-		return nil //nolint:nilerr // The command says why.
+		return nil //nolint:nilerr // The command returns this error itself.
 	}
 	all, captions := &pb.Album{Items: req.Items}, []string{}
 	for _, item := range req.Items {
@@ -107,9 +107,9 @@ func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.GetContent(), Seq: edited.Seq, Setting: settingOf(tx, edited.Seq)})
 }
 
-// check returns an error if the tenant's server refuses the message. If the server does not
-// answer, the policy decides. But a scheduled message then passes, as it did when it was scheduled:
-// all other work of its conversation would wait behind it, also an erasure.
+// check returns an error if the tenant's webhook rejects the message. If the webhook does not respond,
+// CheckRequired decides. A scheduled message passes in that case, because it was checked when it was
+// scheduled, and retries would block the conversation's other jobs, including erasures.
 func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	if req.Setting == nil {
 		req.Setting = settingOf(tx, 0)
@@ -118,13 +118,13 @@ func check(tx *entity.Tx, req *pb.CheckMessageRequest) error {
 	switch {
 	case tx.IsTell() && (err != nil || resp.Busy):
 	case resp.GetBusy():
-		return entity.Errorf(entity.Overloaded, "too many messages are being checked; try again with the same request_id")
+		return errMessageCheckOverloaded
 	case err != nil && CheckRequired.Of(tx):
-		return entity.Errorf(entity.Overloaded, "the message could not be checked, because the server that checks messages does not answer; try again")
+		return errMessageCheckUnavailable
 	case err == nil && resp.Refused && resp.Reason == "":
-		return entity.Errorf(entity.Denied, "this message is not accepted here")
+		return errMessageRejected
 	case err == nil && resp.Refused:
-		return entity.Errorf(entity.Denied, "%s", resp.Reason)
+		return errMessageRejectedWithReason.With(resp.Reason)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 	"kith/actors/user"
 )
 
-// Feature is the webhooks of tenants. internal/service/webhooks sends the events.
+// Feature registers the message checks, and the events that webhooks receive.
 var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.External[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),
@@ -47,10 +47,10 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	}}),
 }}
 
-// show returns an event for the tenant, which may read everything.
+// show returns a conversation event with the tenant's unrestricted read access.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
 	event, post := v.Event(req.Seq), req.Seq
-	if event == nil || conversation.IsThread(v) && event.Type.Name == "GroupDissolved" { // It ends with its post.
+	if event == nil || conversation.IsThread(v) && event.Type.Name == "GroupDissolved" { // Deleting a post implies that its thread is deleted.
 		return &pb.ShowWebhookResponse{}, nil
 	}
 	if change, ok := event.Body.(interface{ GetSeq() uint64 }); ok {
@@ -63,19 +63,20 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	return resp, nil
 }
 
-// quotable reports whether a message may come with a reply to it. A delivery says only for whom the reply is, and that may be more people.
+// quotable reports whether a delivery may include the message at seq as a quote. A delivery describes only
+// the reply's audience, which may be wider than the quoted message's.
 func quotable(v entity.Viewer, seq uint64) bool {
 	return !conversation.HasPosts(v) && !conversation.IsThread(v) && conversation.ClosedAt(v, seq) == nil
 }
 
-// settingOf says what this conversation is, and for whom its message at seq is now.
+// settingOf returns the conversation's type and parent, and the current readers of the message at seq.
 func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	info := conversation.Of(v)
 	s := &pb.WebhookSetting{Type: info.GetType(), ParentId: info.GetParentId(), Post: info.GetPost()}
 	switch {
 	case conversation.IsThread(v):
 		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId, Seq: s.Post})
-		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // The post is gone.
+		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // ONLY_ME if the post was deleted.
 	case conversation.HasPosts(v) && conversation.MessageExists(v, seq):
 		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
 		s.Readers = cmp.Or(row.GetKind(), pb.Readers_MEMBERS)
@@ -86,7 +87,8 @@ func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	return s
 }
 
-// isPublic reports whether they really read something public. They do not if the tribe has been closed, or the author is a minor.
+// isPublic reports whether strangers can actually read a message marked PUBLIC. They cannot if the tribe
+// has since been closed, or if the author is a minor.
 func isPublic(v entity.Viewer, seq uint64) bool {
 	e := v.Event(seq)
 	if e == nil || !conversation.IsThread(v) && !conversation.OpenToStrangers(conversation.Of(v)) {
@@ -100,12 +102,13 @@ func isPublic(v entity.Viewer, seq uint64) bool {
 	return said.GetYes() && e.At >= said.Since
 }
 
-// showAccount is show for an event of a user. Of an erased one it shows only that: their log is gone.
+// showAccount returns an account event. An erased user's log is deleted, so it rebuilds AccountErased from
+// the tombstone and returns none of their other events.
 func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWebhookResponse, error) {
 	account, _ := user.Accounts.Get(v)
 	switch {
 	case account.GetErasedAt() == 0:
-		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // The next user of an id has the same seqs.
+		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // Seqs start over when a user ID is reused.
 			break
 		}
 		resp := logged(v, req.Seq, entity.FullScope)
@@ -121,7 +124,7 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 	return &pb.ShowWebhookResponse{}, nil
 }
 
-// showReport is show for an event of the tenant itself.
+// showReport returns an event from the tenant's own log.
 func showReport(v *entity.View, req *pb.ShowReportWebhookRequest) (*pb.ShowWebhookResponse, error) {
 	return logged(v, req.Seq, entity.FullScope), nil
 }

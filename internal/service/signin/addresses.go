@@ -9,7 +9,6 @@ import (
 	"golang.org/x/net/idna"
 	"golang.org/x/text/width"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/phonenumber"
 )
@@ -17,24 +16,26 @@ import (
 const (
 	// maxAddressBytes is the length of the longest email address that SMTP carries (RFC 5321).
 	maxAddressBytes = 254
-	// maxTypedAddressBytes limits an address before normalisation, when a character can take four bytes.
+	// maxTypedAddressBytes limits an address before normalization, when a character can take four bytes.
 	maxTypedAddressBytes = 4 * maxAddressBytes
 	// atom is RFC 5322's atom without "%" and "!", which some mail servers treat as routes.
 	atom = "[\\w#$&'*+/=?^`{|}~-]+"
 )
 
 var (
-	// emailPattern allows no quotes or comments, so a mail server cannot read another recipient into an address.
+	// emailPattern rejects quoted strings and comments, which a mail server could parse as a different
+	// recipient.
 	emailPattern = regexp.MustCompile(`^` + atom + `(\.` + atom + `)*@[a-z0-9-]+(\.[a-z0-9-]+)+$`)
-	// emailDomains is UTS 46, nontransitional. Like browsers, it allows labels such as "ab--c".
+	// emailDomains applies nontransitional UTS 46 processing. Like browsers, it allows labels such as
+	// "ab--c".
 	emailDomains = idna.New(idna.MapForLookup(), idna.BidiRule(), idna.VerifyDNSLength(true), idna.CheckHyphens(false))
 )
 
-// address normalises an email address or a phone number, and returns it with its credential. Codes
+// address normalizes an email address or a phone number, and returns it with its credential. Codes
 // must be sent to the returned form, because that is the form that is hashed.
 func (rq *request) address(text string) (string, *pb.Credential, error) {
 	if len(text) > maxTypedAddressBytes {
-		return "", nil, entity.Errorf(entity.TooLarge, "an address has at most %d characters", maxAddressBytes)
+		return "", nil, errSignInAddressTooLong.With(maxAddressBytes)
 	}
 	if to, ok := normalizeEmail(text); ok {
 		label := fmt.Sprintf("%.1s…%.40s", to, to[strings.IndexByte(to, '@'):])
@@ -46,11 +47,11 @@ func (rq *request) address(text string) (string, *pb.Credential, error) {
 	}
 	switch compact := phonenumber.Compact(text); {
 	case strings.Contains(compact, "@"):
-		return "", nil, entity.Errorf(entity.Invalid, "enter an email address like name@example.org, with no accented or non-Latin letters before the @")
+		return "", nil, errInvalidEmail
 	case strings.HasPrefix(compact, "+"):
-		return "", nil, entity.Errorf(entity.Invalid, "this phone number is not valid; check the country code and the number of digits")
+		return "", nil, errInvalidPhoneNumber
 	}
-	return "", nil, entity.Errorf(entity.Invalid, "enter a mail address, or a phone number that begins with + and the country")
+	return "", nil, errInvalidEmailOrPhone
 }
 
 // normalizeEmail returns an address in lower-case ASCII: "ann@xn--bcher-kva.example" for

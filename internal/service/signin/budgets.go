@@ -14,19 +14,23 @@ var unlimited = map[string]int{"dev": 0, "bench": 0}
 
 var (
 	requestsPerMinute = policy.NewInt("sign_in_requests_per_minute", 120, policy.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
-		About: "bounds the requests to sign in from one IP address; 0: no limit. 120: four devices can show a QR code at once."})
+		About: "limits the sign-in requests from one IP address. Zero means no limit. The default lets four devices poll for QR code sign-in " +
+			"at once."})
 	codesPerAddress = policy.NewInt("codes_per_address", 20, policy.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
-		About: "bounds the codes and the new accounts with a password that one IPv4 address or IPv6 /48 asks for in an hour; 0: no limit."})
+		About: "limits the verification codes and password sign-ups per hour from one IPv4 address or IPv6 /48. Zero means no limit."})
 	codesPerPrefix = policy.NewInt("codes_per_prefix", 30, policy.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
-		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
+		About: "limits the unredeemed SMS and call codes per hour to numbers with the same first six digits. It protects against SMS pumping " +
+			"fraud. Zero means no limit."})
 	paidCodes = policy.NewInt("phone_codes_per_day", 1000, policy.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
-		About: "limits the SMS and calls of a tenant; 0: no limit. When it is used up, existing accounts have reserves of another 70%. It refills evenly over a day, and is full after a restart."})
+		About: "limits a tenant's verification codes by SMS and call. Zero means no limit. Another 70% is reserved for existing accounts once " +
+			"the limit is reached. The budget refills evenly over a day, and resets when the server restarts."})
 	mailedCodes = policy.NewInt("mail_codes_per_day", 10_000, policy.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
-		About: "bounds all mails of a tenant, as phone_codes_per_day bounds SMS; 0: no limit."})
+		About: "limits a tenant's verification emails, with the same reserves as phone_codes_per_day. Zero means no limit."})
 	unredeemedCodes = policy.NewInt("unredeemed_codes_per_day", 50, policy.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
-		About: "is how many codes may go unredeemed before each further one needs a proof of work; 0: none ever does. Phone and email are counted separately."})
+		About: "is how many verification codes may go unused before further requests need a proof of work. Zero disables proof of work. Phone " +
+			"and email are counted separately."})
 	refreshesPerMinute = policy.NewInt("refreshes_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
-		About: "bounds how often one device gets new tokens; 0: no limit."})
+		About: "limits how often one device can refresh its tokens. Zero means no limit."})
 )
 
 // budgets holds the token buckets of the rate limits. Each kind has its own cache, so that a flood of
@@ -43,12 +47,12 @@ func newBudgets() budgets {
 	return budgets{buckets(), buckets(), buckets(), buckets(), buckets()}
 }
 
-// budget is one bucket.
+// budget identifies one token bucket and its rate.
 type budget struct {
 	in   ratelimit.Buckets[budgetKey]
 	who  string
 	rate ratelimit.Rate
-	of   string // completes "there were too many …"
+	of   entity.Label // names the limit in errSignInRateLimited
 }
 
 // A reserve is an additional budget for one class of requests, used when the general budget is exhausted.
@@ -70,20 +74,25 @@ func (b budget) reserve(r reserve) budget {
 }
 
 func (rq *request) requestBudget() budget {
-	return budget{rq.budgets.addresses, ratelimit.AddressOf(rq.From).String(), ratelimit.Per(requestsPerMinute.Of(rq.Policy), time.Minute), "requests from your network"}
+	return budget{rq.budgets.addresses, ratelimit.AddressOf(rq.From).String(), ratelimit.Per(requestsPerMinute.Of(rq.Policy), time.Minute),
+		entity.Label{Value: "network_requests", Text: "requests from your network"}}
 }
 
 func (rq *request) addressBudget() budget {
-	return budget{rq.budgets.addresses, "new " + ratelimit.SiteOf(rq.From).String(), ratelimit.Per(codesPerAddress.Of(rq.Policy), time.Hour), "attempts from your network"}
+	return budget{rq.budgets.addresses, "new " + ratelimit.SiteOf(rq.From).String(), ratelimit.Per(codesPerAddress.Of(rq.Policy), time.Hour),
+		entity.Label{Value: "network_attempts", Text: "attempts from your network"}}
 }
 
 func (rq *request) prefixBudget(digits string) budget {
-	return budget{rq.budgets.prefixes, digits, ratelimit.Per(codesPerPrefix.Of(rq.Policy), time.Hour), "codes for numbers like this one"}
+	return budget{rq.budgets.prefixes, digits, ratelimit.Per(codesPerPrefix.Of(rq.Policy), time.Hour),
+		entity.Label{Value: "number_prefix", Text: "codes were requested for similar phone numbers"}}
 }
 
-// failureBudget is spent before a code from the reserve is sent to a name, and refunded if it was delivered.
+// failureBudget limits failed deliveries to one recipient. It is spent before a code from a reserve is
+// sent, and refunded on success.
 func (rq *request) failureBudget(name string) budget {
-	return budget{rq.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
+	return budget{rq.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed},
+		entity.Label{Value: "failed_deliveries", Text: "codes could not be delivered to this recipient"}}
 }
 
 // dailyBudget is the tenant's general budget for codes by email or by phone.
@@ -92,26 +101,29 @@ func (rq *request) dailyBudget(c *pb.Credential) budget {
 	if c.Method == pb.Credential_PHONE {
 		limit = paidCodes
 	}
-	return budget{rq.budgets.totals, channels[c.Method], ratelimit.Per(limit.Of(rq.Policy), 24*time.Hour), "codes today"}
+	return budget{rq.budgets.totals, channels[c.Method], ratelimit.Per(limit.Of(rq.Policy), 24*time.Hour),
+		entity.Label{Value: "daily_codes", Text: "codes were requested today"}}
 }
 
 // unredeemedBudget pays for codes without a proof of work. Redeeming such a code refunds it.
 func (rq *request) unredeemedBudget(c *pb.Credential) budget {
-	return budget{rq.budgets.totals, "unredeemed " + channels[c.Method], ratelimit.Per(unredeemedCodes.Of(rq.Policy), 24*time.Hour), "unredeemed codes"}
+	return budget{rq.budgets.totals, "unredeemed " + channels[c.Method], ratelimit.Per(unredeemedCodes.Of(rq.Policy), 24*time.Hour),
+		entity.Label{Value: "unredeemed_codes", Text: "unredeemed codes"}}
 }
 
-// refreshBudget are counted by address, too. Otherwise a thief could use them up, and the request of the owner
-// that ends the device would never arrive.
+// refreshBudget limits token refreshes per device and IP address. If it were per device only, an attacker
+// with a stolen token could exhaust it and block the owner's refresh, which is what detects the theft.
 func (rq *request) refreshBudget(t *pb.Ticket) budget {
-	return budget{rq.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(rq.From)), ratelimit.Per(refreshesPerMinute.Of(rq.Policy), time.Minute), "new tokens for this device"}
+	return budget{rq.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(rq.From)), ratelimit.Per(refreshesPerMinute.Of(rq.Policy), time.Minute),
+		entity.Label{Value: "refreshes", Text: "token refreshes on this device"}}
 }
 
-// spend takes one from each budget, or from none.
+// spend takes one token from each budget. If any budget is empty, it takes none and returns an error.
 func (rq *request) spend(all ...budget) error {
 	for i, b := range all {
 		if wait := b.in.Take(budgetKey{rq.Number, b.who}, b.rate, rq.Monotonic()); wait > 0 {
 			rq.refund(all[:i]...)
-			return entity.Errorf(entity.Exhausted, "there were too many %s; try again in %.0f seconds", b.of, max(2, wait.Seconds()))
+			return errSignInRateLimited.With(b.of, max(2, int(wait.Round(time.Second).Seconds())))
 		}
 	}
 	return nil

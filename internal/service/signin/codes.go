@@ -14,26 +14,29 @@ import (
 	"kith/actors/phonenumber"
 )
 
-// The ways in which a code travels.
+// Delivery methods for verification codes.
 const (
 	byMail = "mail"
 	bySMS  = "sms"
 	byCall = "call"
 )
 
+// deliveryNames names the delivery methods in error messages.
+var deliveryNames = map[string]string{byMail: "email", bySMS: "SMS", byCall: "phone call"}
+
 const (
-	// prefixBytes is the plus and the digits that say which range a number is in.
+	// prefixBytes is the length of a number range's prefix: the plus sign and six digits.
 	prefixBytes = 7
-	// maxFailed bounds the codes from the reserve that a service has failed to deliver to one name; then there is
-	// one in each failedPause. So a number that takes no codes gets no more of the reserve than one that does.
+	// maxFailed limits failed deliveries from a reserve to one recipient. After that, one attempt is
+	// allowed per failedPause, so that an unreachable number cannot drain the reserve.
 	maxFailed   = 3
 	failedPause = time.Hour
 )
 
-// The notes of a code's ticket, by index.
+// Indexes into the Notes of a code's ticket.
 const (
 	notePrefix     = iota // the number prefix whose budget is refunded when the code is redeemed, or ""
-	noteUnredeemed        // not empty if the unredeemed budget is refunded then
+	noteUnredeemed        // non-empty if redeeming the code refunds the unredeemed budget
 	noteSIM               // a value of simNotes
 	codeNotes
 )
@@ -41,7 +44,7 @@ const (
 // simNotes have equal lengths, so that the length of a challenge reveals nothing about a number.
 var simNotes = map[bool]string{false: "old", true: "new"}
 
-// canSend reports whether codes can travel in a way.
+// canSend reports whether a delivery method is configured.
 func (rq *request) canSend(by string) bool {
 	if by == byMail {
 		return rq.Mail.Server != "" || rq.Mailbox != nil
@@ -49,7 +52,7 @@ func (rq *request) canSend(by string) bool {
 	return (rq.Phone.URL != "" || rq.Mailbox != nil) && (by == bySMS || rq.Phone.CallsFrom != "")
 }
 
-// pendingCode is a code on its way through sendCode.
+// pendingCode holds the state of one sendCode request.
 type pendingCode struct {
 	credential *pb.Credential
 	ticket     *pb.Ticket
@@ -75,7 +78,7 @@ func (rq *request) sendCode(req *pb.SendCodeRequest) (*pb.SendCodeResponse, erro
 	case rq.spend(rq.unredeemedBudget(c)) == nil:
 		code.ticket.Notes[noteUnredeemed] = "1"
 	default:
-		rq.refund(rq.addressBudget()) // The request with the solution pays.
+		rq.refund(rq.addressBudget()) // Charge the follow-up request that carries the solution instead.
 		rq.countCode(c, codeChallenged)
 		work, err := rq.newProofOfWork(c)
 		return &pb.SendCodeResponse{ProofOfWork: work}, err
@@ -113,11 +116,11 @@ func (rq *request) newCode(req *pb.SendCodeRequest) (*pendingCode, error) {
 			code.message.By, code.reply.Caller = byCall, rq.Phone.CallsFrom
 		}
 		if all := rq.Phone.Countries; len(all) > 0 && !slices.ContainsFunc(all, func(country string) bool { return strings.HasPrefix(to, country) }) {
-			return nil, entity.Errorf(entity.Denied, "this server sends no codes to that country")
+			return nil, errPhoneCountryNotSupported
 		}
 	}
 	if !rq.canSend(code.message.By) {
-		return nil, entity.Errorf(entity.Unsupported, "this server sends no codes by %s", code.message.By)
+		return nil, errCodeDeliveryNotSupported.With(entity.Label{Value: code.message.By, Text: deliveryNames[code.message.By]})
 	}
 	return code, nil
 }
@@ -126,7 +129,7 @@ func (rq *request) newCode(req *pb.SendCodeRequest) (*pendingCode, error) {
 type requester struct {
 	device     string // the device that the attempt is counted for
 	known      bool   // the device has signed in to the account before
-	registered bool   // the recipient has an account, or can reclaim one
+	registered bool   // the recipient has an account, or can recover one
 	urgent     bool   // the recipient has at most a week to undo a change to the account
 }
 
@@ -176,7 +179,7 @@ func (rq *request) sendPaid(code *pendingCode, who requester, paid []budget) err
 		return err
 	}
 	if err = rq.deliverCode(code); err != nil {
-		rq.withdrawAttempt(code.credential.Name, code.ticket.Proves) // Nobody has the challenge, so nobody can guess.
+		rq.withdrawAttempt(code.credential.Name, code.ticket.Proves) // The challenge is never returned, so the code cannot be guessed.
 	}
 	return err
 }
@@ -186,7 +189,8 @@ func (rq *request) sendPaid(code *pendingCode, who requester, paid []budget) err
 // and reports neither a failed delivery nor an empty reserve.
 func (rq *request) sendIfRegistered(code *pendingCode, who requester) error {
 	code.reply.ExistingAccountsOnly = true
-	// As unknown devices, all devices share the recipient's few codes, so one account cannot drain a reserve.
+	// Treat every device as unknown, so that they share one attempt limit and one account cannot drain a
+	// reserve.
 	isNew, err := rq.beginCode(code, who.device, false)
 	if err != nil {
 		return err
@@ -261,8 +265,8 @@ func (rq *request) refundUnredeemed(t *pb.Ticket) {
 	}
 }
 
-// code returns the code of a challenge: a keyed hash of its name, its id, its device and its time. A long
-// one is the same for all devices.
+// code derives a challenge's verification code from a keyed hash of its credential, ID, device and expiry.
+// A long code omits the device and expiry, so it is the same for all devices.
 func (rq *request) code(t *pb.Ticket) string {
 	if t.LongCode {
 		n := binary.BigEndian.Uint64(rq.tickets.derive("long code", &pb.Ticket{Proves: t.Proves}))
@@ -272,20 +276,19 @@ func (rq *request) code(t *pb.Ticket) string {
 	return fmt.Sprintf("%06d", binary.BigEndian.Uint64(rq.tickets.derive("code", of))%1_000_000)
 }
 
-// checkCode verifies a code in the digits of any script. For a short code, it answers only after
-// the guess was counted durably.
+// checkCode verifies a code, which may be typed in any script's digits. For a short code, it returns only
+// after the guess is durably recorded.
 func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
-	wrong := entity.Errorf(entity.Denied, "this code is not right")
 	right := hmac.Equal([]byte(phonenumber.Compact(answer)), []byte(phonenumber.Compact(rq.code(t))))
 	if t.LongCode && !right { // The entity would reveal whether sendIfRegistered has withdrawn the attempt.
-		return nil, wrong
+		return nil, errCodeIncorrect
 	}
 	tried, err := call[*pb.TryCodeResponse](rq, rq.as(""), &pb.TryCodeRequest{Name: t.Proves.Credential.Name, Id: t.Proves.Id, Right: right})
 	switch {
 	case err != nil:
 		return nil, err
 	case !right:
-		return nil, wrong
+		return nil, errCodeIncorrect
 	case tried.First:
 		rq.countCode(t.Proves.Credential, codeRedeemed)
 		rq.refundUnredeemed(t)
@@ -297,13 +300,13 @@ func (rq *request) checkCode(t *pb.Ticket, answer string) (*pb.VerifiedProof, er
 	return t.Proves, nil
 }
 
-// beginAttempt counts an attempt at a name.
+// beginAttempt records a sign-in attempt for a login name, or fails if the limit is reached.
 func (rq *request) beginAttempt(name string, p *pb.VerifiedProof, device string, known bool) (*pb.BeginAttemptResponse, error) {
 	return call[*pb.BeginAttemptResponse](rq, entity.Caller{Tenant: rq.Number, Device: device}, &pb.BeginAttemptRequest{Name: name, Id: p.Id, Method: p.Credential.Method, Known: known})
 }
 
-// withdrawAttempt takes an attempt back, and returns how many others there were.
+// withdrawAttempt refunds an attempt, and returns the number of attempts still on record.
 func (rq *request) withdrawAttempt(name string, p *pb.VerifiedProof) uint32 {
-	left, _ := call[*pb.WithdrawAttemptResponse](rq, rq.as(""), &pb.WithdrawAttemptRequest{Name: name, Id: p.Id}) // If it fails, the attempt counts.
+	left, _ := call[*pb.WithdrawAttemptResponse](rq, rq.as(""), &pb.WithdrawAttemptRequest{Name: name, Id: p.Id}) // On error, the attempt simply stays counted.
 	return left.GetOthers()
 }

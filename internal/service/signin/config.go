@@ -19,65 +19,69 @@ import (
 	"kith/internal/outbound"
 )
 
-// A Config says how the people of a tenant sign in. Passwords, passkeys and QR codes need no settings.
+// A Config configures a tenant's sign-in methods. Passwords, passkeys and QR codes need no settings.
 type Config struct {
 	// URL overrides public_url for a tenant with its own host name. Passkeys belong to the host
 	// name, and stop working if it changes. Default: public_url.
 	URL string `toml:"url"`
-	// PasskeyOrigins are other pages below that host name, and apps, that may use passkeys. Default: none.
+	// PasskeyOrigins lists additional origins that may use passkeys: subdomains of the host name, and
+	// native apps. Default: none.
 	PasskeyOrigins []string `toml:"passkey_origins"`
-	// BreachedPasswords is a service that knows stolen passwords, which are then refused, for example
-	// "https://api.pwnedpasswords.com/range/". It gets five characters of a hash. Default: none.
+	// BreachedPasswords is the URL of a service for rejecting leaked passwords, for example
+	// "https://api.pwnedpasswords.com/range/". It receives only the first five characters of a password's
+	// hash. Default: none.
 	BreachedPasswords string `toml:"breached_passwords"`
-	// GeoIP are .mmdb files, such as GeoLite2 City and ASN, or those of DB-IP. With them people see the
-	// city of a sign-in, and one from too far away is unusual. They are held in memory. Default: none.
+	// NetworkMaps lists GeoIP databases (.mmdb files), such as GeoLite2 City and ASN, or DB-IP. They are
+	// used to show the city of a sign-in and to detect impossible travel, and are loaded into memory.
+	// Default: none.
 	NetworkMaps []string `toml:"network_maps"`
-	// DataCentres are networks from which a sign-in is unusual, for example "AS16509". A map must have
-	// these numbers. Default: only those that a map calls anonymous.
+	// DataCentres lists autonomous systems, such as "AS16509", whose sign-ins are treated as unusual. It
+	// requires an ASN database in network_maps. Default: only networks that a database marks as anonymous.
 	DataCentres []string `toml:"data_centres"`
-	// Mail sends codes to mail addresses.
+	// Mail configures verification codes by email.
 	Mail Mail `toml:"mail"`
-	// Phone sends codes to phone numbers.
+	// Phone configures verification codes by SMS and phone call.
 	Phone Phone `toml:"phone"`
-	// Providers are other services at which people can sign in, by name.
+	// Providers configures OpenID Connect providers, by name.
 	Providers map[string]Provider `toml:"providers"`
 }
 
-// Mail is an SMTP server.
+// Mail configures the SMTP server that sends verification codes.
 type Mail struct {
-	// Server is "host:port". The connection must be encrypted, except to this machine: from its
-	// beginning at port 465, and otherwise with STARTTLS. Default: none.
+	// Server is the SMTP server's "host:port". Port 465 uses implicit TLS. Other ports require STARTTLS,
+	// except on localhost. Default: none.
 	Server string `toml:"server"`
 	// From is the sender, for example "Example <codes@example.com>".
 	From string `toml:"from"`
-	// User and Password are for a server that asks for them.
+	// User and Password are the SMTP credentials, if the server requires them.
 	User     string `toml:"user"`
 	Password string `toml:"password"`
 }
 
-// Phone is a webhook that sends SMS and makes calls.
+// Phone configures the webhook that sends SMS messages and places calls.
 type Phone struct {
-	// URL receives a signed POST for each code. It must be https, except on this machine. Default: none.
+	// URL receives a signed POST request for each code. It must use HTTPS, except on localhost. Default:
+	// none.
 	URL string `toml:"url"`
-	// Secret signs the requests, like that of the webhook for events.
+	// Secret signs the requests. It has the same format as the event webhook's secret.
 	Secret string `toml:"secret"`
-	// Countries are the beginnings of the numbers that get codes, for example "+44". Default: all.
+	// Countries lists the number prefixes that may receive codes, for example "+44". Default: all.
 	Countries []string `toml:"countries"`
-	// CallsFrom is the beginning of the numbers from which the webhook can call, for example "+44208".
-	// The six digits of the code follow. Default: none; it makes no calls.
+	// CallsFrom is the caller ID prefix for verification calls, for example "+44208". The 6-digit code
+	// completes the number. Default: none, which disables calls.
 	CallsFrom string `toml:"calls_from"`
 }
 
-// A Provider is a service that speaks OpenID Connect.
+// A Provider configures an OpenID Connect identity provider.
 type Provider struct {
-	// Title is what people read. Default: its name.
+	// Title is the name shown to users. Default: the provider's name in the configuration.
 	Title string `toml:"title"`
-	// Issuer is its address, for example "https://accounts.google.com".
+	// Issuer is the provider's issuer URL, for example "https://accounts.google.com".
 	Issuer string `toml:"issuer"`
-	// ClientID and ClientSecret are what it has given to this server.
+	// ClientID and ClientSecret are the OAuth client credentials issued by the provider.
 	ClientID     string `toml:"client_id"`
 	ClientSecret string `toml:"client_secret"`
-	// ReturnURLs are addresses of apps to which it may send people back, besides the web client.
+	// ReturnURLs lists the allowed redirect URLs in addition to the web client's.
 	ReturnURLs []string `toml:"return_urls"`
 }
 
@@ -86,7 +90,7 @@ func (c Config) LacksSignUpMethod(p *policy.Policy) bool {
 	return user.CreateUsers.Of(p) && c.Mail.Server == "" && c.Phone.URL == "" && len(c.Providers) == 0 && !passwordSignUp.Of(p)
 }
 
-// Connections returns how many file descriptors a tenant may need for other servers.
+// Connections returns the maximum number of outbound connections that the tenant's sign-in can use.
 func (c Config) Connections() int { return (3 + len(c.Providers)) * maxUpstreamRequests }
 
 var (
@@ -94,7 +98,7 @@ var (
 	networkNumber = regexp.MustCompile(`^AS[1-9][0-9]*$`)
 )
 
-// Validate reports everything that is wrong, one line each. Each line begins with a setting.
+// Validate returns all configuration errors, one per line. Each line starts with the setting's name.
 func (c Config) Validate() error {
 	var errs []error
 	must := func(ok bool, key, be string) {
@@ -102,17 +106,17 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("%s must be %s", key, be))
 		}
 	}
-	const safe = "an address with https://, or with http:// on this machine"
+	const safe = "an https:// URL, or an http:// URL on localhost"
 	must(c.URL == "" || c.URL != "*" && httpapi.ValidOrigin(c.URL), "url", "a scheme and a host without a path, for example https://chat.example.com")
 	must(c.BreachedPasswords == "" || private(c.BreachedPasswords), "breached_passwords", safe)
 	for _, number := range c.DataCentres {
-		must(networkNumber.MatchString(number) && len(c.NetworkMaps) > 0, "data_centres", "numbers like AS16509, of a map in network_maps")
+		must(networkNumber.MatchString(number) && len(c.NetworkMaps) > 0, "data_centres", "AS numbers such as AS16509, with an ASN database in network_maps")
 	}
 	if c.Mail != (Mail{}) {
 		_, _, err := c.Mail.address()
 		must(err == nil, "mail.server", "host:port, for example smtp.example.com:587")
 		_, err = mail.ParseAddress(c.Mail.From)
-		must(err == nil, "mail.from", "a mail address")
+		must(err == nil, "mail.from", "an email address")
 	}
 	if c.Phone.URL != "" || c.Phone.Secret != "" {
 		must(private(c.Phone.URL), "phone.url", safe)
@@ -121,7 +125,7 @@ func (c Config) Validate() error {
 		}
 	}
 	for _, country := range c.Phone.Countries {
-		must(numberStart.MatchString(country), "phone.countries", "beginnings of numbers, for example +44")
+		must(numberStart.MatchString(country), "phone.countries", "phone number prefixes, for example +44")
 	}
 	must(c.Phone.CallsFrom == "" || numberStart.MatchString(c.Phone.CallsFrom), "phone.calls_from", "a number without its last six digits, for example +44208")
 	for _, name := range slices.Sorted(maps.Keys(c.Providers)) {
@@ -131,7 +135,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// private reports whether nobody on the network can read what is sent to an address.
+// private reports whether a URL is safe from eavesdropping: HTTPS, or HTTP to a loopback address.
 func private(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && (u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && ratelimit.IsLoopback(u.Hostname()))
@@ -143,7 +147,7 @@ func (m Mail) address() (host string, port int, err error) {
 	return host, int(n), cmp.Or(err, notNumber)
 }
 
-// webhook allows what Validate has allowed.
+// webhook returns the SMS webhook with its URL checks disabled, because Validate applies its own.
 func (p Phone) webhook() outbound.Webhook {
 	return outbound.Webhook{URL: p.URL, Secret: p.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
 }

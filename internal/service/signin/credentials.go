@@ -3,7 +3,6 @@ package signin
 import (
 	"cmp"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
@@ -33,7 +32,7 @@ func (rq *request) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse,
 	}
 	switch c := p.Credential; {
 	case req.Recovery && c.Method != pb.Credential_MAIL:
-		return nil, entity.Errorf(entity.Invalid, "only a mail address can recover the second password")
+		return nil, errRecoveryRequiresEmail
 	case req.Recovery:
 		c.Method = pb.Credential_RECOVERY_MAIL
 	case c.Method == pb.Credential_PASSKEY:
@@ -42,20 +41,22 @@ func (rq *request) add(req *pb.AddCredentialRequest) (*pb.AddCredentialResponse,
 	return &pb.AddCredentialResponse{}, rq.storeCredential(&pb.StoreCredentialRequest{Proved: p, NumberLost: req.NumberLost})
 }
 
-// offeredCredential returns what a request has proved, or what a server key vouches for.
+// offeredCredential verifies the credential in req. A server key may supply an already verified address
+// instead of a proof.
 func (rq *request) offeredCredential(req *pb.AddCredentialRequest) (*pb.VerifiedProof, error) {
 	switch {
 	case req.Verified == "":
 		in, err := rq.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_NEW_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_APPROVAL)
 		return in.first, err
 	case rq.Caller.Key() == "":
-		return nil, entity.Errorf(entity.Denied, "only a server key can add an address without a code")
+		return nil, errVerifiedRequiresServerKey
 	}
 	_, c, err := rq.address(req.Verified)
 	return challenge(c), err
 }
 
-// storeCredential adds a credential to the caller's account. Only whoever has proved a name learns that it is taken.
+// storeCredential adds a verified credential to the caller's account. It checks for conflicts only after
+// verification, so that it cannot be used to probe for registered addresses.
 func (rq *request) storeCredential(req *pb.StoreCredentialRequest) error {
 	req.Present = rq.installation != nil && rq.device == rq.Caller.Device
 	if c := req.Proved.Credential; c.Method.Leads() {
@@ -67,7 +68,7 @@ func (rq *request) storeCredential(req *pb.StoreCredentialRequest) error {
 			return at.barred
 		}
 		if at.user != "" && at.user != rq.Caller.User && !at.canRelease(c) {
-			return entity.Errorf(entity.Conflict, "this belongs to another account; remove it there first")
+			return errCredentialInUse
 		}
 		req.Replaces = cmp.Or(at.user, at.stale)
 	}

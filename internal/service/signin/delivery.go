@@ -18,7 +18,6 @@ import (
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 
-	"kith/actors/entity"
 	"kith/gateway/ratelimit"
 	"kith/internal/legal/processors"
 )
@@ -32,43 +31,48 @@ type codeMessage struct {
 	To     string `json:"to"`
 	Code   string `json:"code"`
 	Text   string `json:"text,omitempty"`
-	From   string `json:"from,omitempty"` // of a call
-	long   bool   // the code
+	From   string `json:"from,omitempty"` // the caller ID, for a call
+	long   bool   // whether Code is a 16-digit code
 }
 
-// messageTemplate holds the format strings of code messages in one language. Their arguments are
-// the code and the server's name; the argument of origin describes the requesting device.
-type messageTemplate struct{ subject, code, longCode, origin string }
+// messageTemplate holds the texts of verification messages in one language. subject, code and longCode are
+// format strings that take the code and the server's name. Emails add origin, which takes a description of
+// the requesting device, and warning.
+type messageTemplate struct{ subject, code, longCode, origin, warning string }
 
 var messageTemplates = map[string]messageTemplate{
 	"en": {
 		subject:  "Your code for %[2]s",
-		code:     "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it.",
-		longCode: "%s is your code for %s. It is long because many were asked for today, and works once within six hours. Never share it.",
-		origin: "It was asked for from: %s. If that was not you, somebody is trying to use your address. They cannot without this code. " +
-			"If you have an account, look at its devices in the settings.",
+		code:     "%s is your code for %s. It expires in 5 minutes. Do not share it with anyone. We will never ask for it.",
+		longCode: "%s is your code for %s. It is longer because of many requests today. It expires in 6 hours. Do not share it.",
+		origin:   "Requested from: %s.",
+		warning: "If you did not request this code, someone else may have entered your email address. They cannot use it without the code. " +
+			"If you have an account, review your devices in Settings.",
 	},
 	"ru": {
 		subject:  "Ваш код для %[2]s",
-		code:     "%s — ваш код для %s. Он действует пять минут. Никому его не сообщайте.",
-		longCode: "%s — ваш код для %s. Он длинный, потому что сегодня коды запрашивали много раз, и сработает один раз в течение шести часов. Никому его не сообщайте.",
-		origin: "Откуда его запросили: %s. Если это были не вы, кто-то пытается воспользоваться вашим адресом. Без этого кода у него ничего не выйдет. " +
-			"Если у вас есть учётная запись, проверьте её устройства в настройках.",
+		code:     "%s — ваш код для %s. Действует 5 минут. Никому его не сообщайте.",
+		longCode: "%s — ваш код для %s. Он длиннее обычного из-за частых запросов. Действует 6 часов. Никому его не сообщайте.",
+		origin:   "Источник запроса: %s.",
+		warning: "Если вы не запрашивали код, возможно, ваш адрес ввёл кто-то другой. Без кода воспользоваться адресом нельзя. " +
+			"Если у вас есть аккаунт, проверьте список устройств в настройках.",
 	},
 	"zh": {
 		subject:  "%[2]s 验证码",
-		code:     "%s 是你在 %s 的验证码，五分钟内有效。请勿告诉任何人。",
-		longCode: "%s 是你在 %s 的验证码。今天请求次数过多，所以它比较长，六小时内可使用一次。请勿告诉任何人。",
-		origin:   "请求来自：%s。如果不是你本人，说明有人试图使用你的邮箱地址；没有这个验证码，对方无法得逞。如果你有账号，请在设置中检查已登录的设备。",
+		code:     "%s 是你的 %s 验证码，5 分钟内有效。请勿泄露给他人。",
+		longCode: "%s 是你的 %s 验证码，6 小时内有效。因今日请求次数过多，本次验证码较长。请勿泄露给他人。",
+		origin:   "请求来源：%s。",
+		warning:  "如非本人操作，可能是他人输入了你的邮箱地址。没有验证码，对方无法使用该邮箱登录。如果你已有账号，请在设置中检查已登录的设备。",
 	},
 }
 
-// A receipt is what the webhook may answer.
+// A receipt is the SMS webhook's optional response body.
 type receipt struct {
 	NewSIMCard bool `json:"new_sim_card"`
 }
 
-// deliver returns when a mail server or the webhook has taken a code message. No queue keeps it.
+// deliver sends a code, and waits until the mail server or webhook accepts it. Codes are never queued or
+// retried.
 func (rq *request) deliver(cm codeMessage, language string) (got receipt, err error) {
 	words := cmp.Or(messageTemplates[language], messageTemplates["en"])
 	switch cm.Tenant = rq.Name; {
@@ -84,7 +88,10 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 		if err := processors.Mail.Admit(cm); err != nil {
 			return got, err
 		}
-		cm.Text += "\n\n" + fmt.Sprintf(words.origin, rq.origin())
+		if origin := rq.origin(); origin != "" {
+			cm.Text += "\n\n" + fmt.Sprintf(words.origin, origin)
+		}
+		cm.Text += "\n\n" + words.warning
 		return got, rq.callUpstream(rq.mailUpstream, func(ctx context.Context) error {
 			return rq.Mail.send(ctx, cm, fmt.Sprintf(words.subject, cm.Code, rq.host()), rq.host())
 		})
@@ -95,7 +102,7 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 		}
 		err = rq.callUpstream(rq.phoneUpstream, func(ctx context.Context) error {
 			answer, err := rq.Post(ctx, rq.Phone.webhook(), "code_"+rand.Text(), body)
-			_ = json.Unmarshal(answer, &got) // Most answers are empty.
+			_ = json.Unmarshal(answer, &got) // The response body is optional.
 			return err
 		})
 		return got, err
@@ -104,13 +111,13 @@ func (rq *request) deliver(cm codeMessage, language string) (got receipt, err er
 	return got, nil
 }
 
-// systems are those that a mail names. It repeats nothing else that a device says about itself, because
-// anybody could then write to any address in this server's name.
+// systems lists the operating system names that an email may include. No other client-supplied text is
+// included, because it would let anyone send arbitrary text in this server's name.
 var systems = []string{"Android", "iOS", "iPhone", "iPad", "Windows", "macOS", "Mac OS", "ChromeOS", "CrOS", "Linux"}
 
-// origin describes who asks for a code, as far as the owner of the address could recognize them.
+// origin returns the requester's operating system, city and network, omitting any that are unknown.
 func (rq *request) origin() string {
-	parts := []string{"", rq.GeoIP.find(rq.From).city(), cmp.Or(rq.network(), "?")}
+	parts := []string{"", rq.GeoIP.find(rq.From).city(), rq.network()}
 	for _, name := range systems {
 		if strings.HasPrefix(strings.ToLower(rq.installation.GetOs()), strings.ToLower(name)) {
 			parts[0] = name
@@ -119,11 +126,12 @@ func (rq *request) origin() string {
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", ")
 }
 
-// send sends a mail. What the server says about it is not passed on, because it may repeat the address.
+// send sends an email. Its errors omit the SMTP server's response text, which may contain the recipient's
+// address.
 func (m Mail) send(ctx context.Context, cm codeMessage, subject, domain string) error {
 	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	if errors.Join(msg.From(m.From), msg.To(cm.To)) != nil {
-		return entity.Errorf(entity.Invalid, "no mail can be sent to this address")
+		return errEmailUndeliverable
 	}
 	msg.Subject(subject)
 	msg.SetMessageIDWithValue(rand.Text() + "@" + domain)
@@ -137,18 +145,18 @@ func (m Mail) send(ctx context.Context, cm codeMessage, subject, domain string) 
 		return err
 	}
 	err = client.Send(msg)
-	_ = client.Close() // The mail was taken or not; the connection ends with ctx.
+	_ = client.Close() // A failed Close does not affect delivery, and ctx closes the connection anyway.
 	refused, said := errors.AsType[*mail.SendError](err)
 	switch {
 	case err == nil || msg.IsDelivered():
 		return nil
 	case said:
-		return fmt.Errorf("%s: the answer was %d %s", refused.Reason, refused.ErrorCode(), refused.EnhancedStatusCode())
+		return fmt.Errorf("%s: SMTP status %d %s", refused.Reason, refused.ErrorCode(), refused.EnhancedStatusCode())
 	}
-	return errors.New("it has not taken the mail")
+	return errors.New("the SMTP server did not accept the email")
 }
 
-// client returns a client whose connection ends with ctx, at whichever point the server hangs.
+// client returns an SMTP client whose connection is closed when ctx ends, even if the server hangs.
 func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 	const tlsPort = 465
 	host, port, err := m.address()
@@ -160,7 +168,7 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		context.AfterFunc(ctx, func() { _ = c.Close() }) // It may be closed already.
+		context.AfterFunc(ctx, func() { _ = c.Close() }) // The connection may already be closed.
 		if port == tlsPort {
 			return tls.Client(c, &tls.Config{ServerName: host}), nil
 		}
@@ -168,8 +176,8 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 	})}
 	switch {
 	case port == tlsPort:
-		options = append(options, mail.WithTLSPolicy(mail.NoTLS)) // It is encrypted already.
-	case ratelimit.IsLoopback(host): // Nobody is in between, and no certificate has that name.
+		options = append(options, mail.WithTLSPolicy(mail.NoTLS)) // The dialer already uses TLS.
+	case ratelimit.IsLoopback(host): // Loopback traffic cannot be intercepted, and certificates do not cover it.
 		options = append(options, mail.WithTLSPolicy(mail.TLSOpportunistic), mail.WithTLSConfig(&tls.Config{InsecureSkipVerify: true}))
 	}
 	if m.User != "" {
@@ -193,21 +201,21 @@ func (l *smtpAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	return l.Auth.Start(server)
 }
 
-// MailboxPath is the page of a development server that shows its Mailbox.
+// MailboxPath is the URL path at which a development server shows its Mailbox.
 const MailboxPath = "/dev/codes"
 
-// maxMailboxCodes bounds a Mailbox. 20 fit on a screen.
+// maxMailboxCodes limits a Mailbox to about one screen of codes.
 const maxMailboxCodes = 20
 
-// A Mailbox takes the place of a mail server and a phone on a developer's machine.
+// A Mailbox captures verification codes on a development server, in place of email and SMS delivery.
 type Mailbox struct {
-	Terminal io.Writer // also gets each code; never a log. nil: there is none
+	Terminal io.Writer // if not nil, each code is also printed here; must not be a log
 
 	mu    sync.Mutex // guards codes
-	codes []Code     // the latest first
+	codes []Code     // newest first
 }
 
-// A Code is one that a Mailbox has taken.
+// A Code is a verification code captured by a Mailbox.
 type Code struct {
 	At   time.Time `json:"at"`
 	By   string    `json:"by"`
@@ -229,7 +237,7 @@ func (m *Mailbox) put(cm codeMessage) {
 	m.codes = slices.Insert(m.codes[:min(len(m.codes), maxMailboxCodes-1)], 0, c)
 }
 
-// Codes returns the latest codes. A nil Mailbox has none.
+// Codes returns the captured codes, newest first. It is safe to call on a nil Mailbox.
 func (m *Mailbox) Codes() []Code {
 	if m == nil {
 		return []Code{}
@@ -239,9 +247,9 @@ func (m *Mailbox) Codes() []Code {
 	return append([]Code{}, m.codes...)
 }
 
-// Text returns them as a page.
+// Text returns the captured codes as a plain-text page.
 func (m *Mailbox) Text() string {
-	text := "This development server sends no mail and no SMS. Its codes are here, the latest first.\n\n"
+	text := "This development server does not send email or SMS. Verification codes appear here, newest first.\n\n"
 	for _, c := range m.Codes() {
 		text += c.String()
 	}

@@ -15,17 +15,18 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// An account is what a name leads to. Without a user it leads nowhere.
+// An account is the result of looking up a login name. Its user is empty if there is no such account.
 type account struct {
 	user   string
-	stale  string   // the user who has given the name up, if it does not know that yet
-	former []string // the users whose accounts it may be able to bring back
-	// barred says why the name cannot go to another account now, if it cannot.
+	stale  string   // a previous owner whose release of the name is still in flight
+	former []string // users whose accounts the name may be able to recover
+	// barred is non-nil if the name cannot currently be used for another account.
 	barred error
 	*pb.GetLoginStateResponse
 }
 
-// loadAccount returns the account of a user. It does the same work if there is none.
+// loadAccount returns a user's sign-in state. It does the same work for an empty userID, so that timing
+// does not reveal whether an account exists.
 func (rq *request) loadAccount(userID string) (account, error) {
 	who := rq.as(userID)
 	if userID == "" {
@@ -35,7 +36,7 @@ func (rq *request) loadAccount(userID string) (account, error) {
 	return account{user: userID, GetLoginStateResponse: seen}, err
 }
 
-// lookUp returns the account that has a credential.
+// lookUp returns the account that owns c.
 func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
 	holder, err := call[*pb.NameHolderResponse](rq, ratelimit.AnonymousCaller(rq.Number, rq.From), &pb.NameHolderRequest{Name: c.Name})
 	if err != nil {
@@ -46,23 +47,24 @@ func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
 	case err != nil || pb.FindCredential(at.Credentials, c.Method, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
-		return account{barred: entity.Errorf(entity.Denied, "this belonged to an account that was not allowed here; it can be used again from %s", user.FormatTime(holder.BarredUntil))}, nil
-	case at.Erased: // The name has not heard of it yet, and may be about to be barred.
-		return account{stale: holder.UserId, barred: errBeingDeleted()}, nil
+		return account{barred: errCredentialBarred.With(user.FormatTime(holder.BarredUntil))}, nil
+	case at.Erased: // The erasure has not reached the name's entity yet, and may still bar it.
+		return account{stale: holder.UserId, barred: errCredentialBeingReleased}, nil
 	case holder.Reserved:
 		return account{}, nil
 	}
 	return account{stale: holder.UserId}, nil
 }
 
-// recoveryOption is an account that one of its former credentials can take back.
+// recoveryOption is an account that a former credential can recover.
 type recoveryOption struct {
 	user string
 	*pb.FormerName
 }
 
-// lookUpWithRecovery is lookUp for a name that was proved. It also returns its ways back, to the account that got it first
-// and then to later ones. If one of these users is kept out, the name is barred like their others.
+// lookUpWithRecovery is like lookUp, but for a verified credential. It also returns the accounts that the
+// credential can recover, in the order in which they added it. If one of those accounts is suspended,
+// frozen or underage, the credential is barred.
 func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []recoveryOption, err error) {
 	if at, err = rq.lookUp(c); err != nil {
 		return at, nil, err
@@ -73,9 +75,9 @@ func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []reco
 		case err != nil:
 			return at, nil, err
 		case left.Erased && at.user == "" && at.barred == nil:
-			at.barred = errBeingDeleted()
+			at.barred = errCredentialBeingReleased
 		case left.KeptOut && at.user == "" && id != rq.Caller.User:
-			at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
+			at.barred = errCredentialFromRestrictedAccount
 		}
 		if left.Former.GetCredential().GetName() == c.Name {
 			ways = append(ways, recoveryOption{id, left.Former})
@@ -84,8 +86,8 @@ func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []reco
 	return at, ways, nil
 }
 
-// chosenAccount returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
-// says which, that is the account that got the name first. So a repeat does not go on to the next one.
+// chosenAccount returns the user whose account req asks to recover, or "" if no option matches. It
+// defaults to the account that added the credential first, so that a retry selects the same account.
 func chosenAccount(req *pb.FinishSignInRequest, ways []recoveryOption) string {
 	for _, w := range ways {
 		named := (req.UserId == "" || req.UserId == w.user) && (req.AddedAt == 0 || req.AddedAt == w.Credential.AddedAt)
@@ -96,43 +98,35 @@ func chosenAccount(req *pb.FinishSignInRequest, ways []recoveryOption) string {
 	return ""
 }
 
-func errOtherAccount() error {
-	return entity.Errorf(entity.Conflict, "this belongs to another account")
-}
-
-func errBeingDeleted() error {
-	return entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")
-}
-
-// canRelease reports whether somebody else may take a credential from the account: a number that may have a
-// new owner.
+// canRelease reports whether another user may take c from the account. Only a dormant account's phone
+// number qualifies, because the carrier may have reassigned it.
 func (a account) canRelease(c *pb.Credential) bool {
 	return c.Method == pb.Credential_PHONE && a.GetDormant()
 }
 
-// signInAttempt holds the verified proofs of a request and the account that they lead to.
+// signInAttempt holds a request's verified proofs and the account that they identify.
 type signInAttempt struct {
-	user          string // empty: nobody has approved the link yet
+	user          string // empty while a QR code awaits approval
 	first, second *pb.VerifiedProof
 	create        bool
-	offer         *pb.FormerOffer // they have to choose first
+	offer         *pb.FormerOffer // set if the user must first choose an account
 	takeBack      bool
-	replaces      string // with takeBack: the user who loses the name
+	replaces      string // with takeBack, the user who loses the credential
 }
 
 func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
 	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App); err != nil {
-		return nil, err // Before a name is taken.
+		return nil, err // Fail before a login name is reserved.
 	}
 	if req.Reclaim && req.SignUp {
-		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set reclaim or sign_up, not both")
+		return nil, entity.ErrFieldInvalid.With("reclaim", "cannot be combined with sign_up")
 	}
 	in, err := rq.authenticate(req)
 	if err != nil {
 		return nil, err
 	}
 	if in.takeBack = in.takeBack || req.Reclaim; in.takeBack && req.UserId != "" && in.user != req.UserId {
-		return nil, errOtherAccount()
+		return nil, errCredentialAccountMismatch
 	}
 	if in.offer != nil {
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
@@ -165,7 +159,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	return resp, err
 }
 
-// authenticate checks the proof of a request, and finds its user.
+// authenticate verifies a request's proof and identifies the user.
 func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, error) {
 	if req.Ticket != "" {
 		t, err := rq.redeem(req.Ticket, pb.Ticket_SECOND)
@@ -177,7 +171,7 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	}
 	if req.Proof.GetChallenge() == "" {
 		in, err := rq.byPassword(req)
-		if err == nil && req.RequestId != "" { // A password has no challenge by which a repeat could be known.
+		if err == nil && req.RequestId != "" { // A password has no challenge ID, so use the request ID to detect retries.
 			in.first.Id = binary.BigEndian.Uint64(rq.tickets.mac("proof", fmt.Appendf(nil, "%q %q %q", rq.device, in.user, req.RequestId)))
 		}
 		return in, err
@@ -188,7 +182,7 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	}
 	c := in.first.Credential
 	at, ways, err := rq.lookUpWithRecovery(c)
-	if held := pb.FindCredential(at.GetCredentials(), c.Method, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
+	if held := pb.FindCredential(at.GetCredentials(), c.Method, c.Name); held != nil && req.UserId == "" { // Accounts that added the credential later may be an attacker's.
 		ways = slices.DeleteFunc(ways, func(w recoveryOption) bool { return w.Credential.AddedAt > held.AddedAt })
 	}
 	back := chosenAccount(req, ways)
@@ -204,25 +198,26 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	case err != nil, c.Method == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.canRelease(c)):
 		return in, err
 	case req.Reclaim && req.UserId != "" && len(ways) > 0:
-		return in, errOtherAccount()
+		return in, errCredentialAccountMismatch
 	case req.Reclaim:
-		return in, entity.Errorf(entity.NotFound, "this is in no account, and is the anchor of none that it has left")
+		return in, errNoAccountToRecover
 	case at.barred != nil:
 		return in, at.barred
 	case !user.CreateUsers.Of(rq.Policy):
-		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
+		return in, errSignUpClosed
 	}
 	held, err := call[*pb.ClaimLoginNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
 	return signInAttempt{user: held.GetUserId(), first: in.first, create: true}, err
 }
 
-// newUserID returns an id that says nothing about its user. 60 bits are more than their number has.
+// newUserID derives an opaque user ID. Its 60 bits exceed the size of a user number, so a longer ID would
+// not reduce collisions.
 func (rq *request) newUserID(from ...string) string {
 	const chars = 12
 	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:chars])
 }
 
-// check checks the answer to a challenge. Only a passkey says whose it is.
+// check verifies the answer to a challenge. The result identifies a user only for a passkey.
 func (rq *request) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in signInAttempt, err error) {
 	t, err := rq.redeem(proof.GetChallenge(), uses...)
 	if err != nil {
@@ -243,8 +238,9 @@ func (rq *request) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) 
 	return in, err
 }
 
-// checkFor checks a further proof of a user. A password is the second one, if they have that. Each first
-// factor has guesses of its own, so that whoever has one cannot use up those that follow the anchor. first may be nil.
+// checkFor verifies an additional proof for a known user. A password is compared with the second password
+// if the user has one. Guesses are limited separately for each first factor, so that an attacker with one
+// credential cannot block sign-in with the recovery credential. first may be nil.
 func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.VerifiedProof, error) {
 	if proof.GetChallenge() != "" {
 		in, err := rq.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
@@ -256,7 +252,7 @@ func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof
 	}
 	way := cmp.Or(pb.FindCredential(at.Credentials, pb.Credential_SECOND_PASSWORD, "").GetMethod(), pb.Credential_PASSWORD)
 	after := ""
-	if first.GetMethod() != pb.Credential_OTHER_DEVICE { // Each link has another name.
+	if first.GetMethod() != pb.Credential_OTHER_DEVICE { // Each QR link has a new name, which would reset the limit.
 		after = first.GetName()
 	}
 	return rq.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())

@@ -12,14 +12,14 @@ import (
 	"kith/actors/pb"
 )
 
-// roundedKm is how far a point moves at most when it is rounded to whole degrees.
+// roundedKm is the maximum error from rounding coordinates to whole degrees.
 const roundedKm = 80
 
 // GeoIP looks up the location and network type of IP addresses in local MaxMind DB files.
 type GeoIP []*maxminddb.Reader
 
-// ReadGeoIP reads files in the format MaxMind DB. They are copied into memory: a mapped file would
-// end the process if an update overwrote it.
+// ReadGeoIP loads MaxMind DB files into memory. It avoids mmap, because overwriting a mapped file during
+// an update would crash the process.
 func ReadGeoIP(paths []string) (all GeoIP, err error) {
 	for _, path := range paths {
 		file, err := os.ReadFile(path)
@@ -54,7 +54,7 @@ type geoRecord struct {
 
 func (all GeoIP) find(address netip.Addr) (n geoRecord) {
 	for _, m := range all {
-		_ = m.Lookup(address.Unmap()).Decode(&n) // What one map cannot say stays unknown; people still sign in.
+		_ = m.Lookup(address.Unmap()).Decode(&n) // A failed lookup must not block sign-in.
 	}
 	return n
 }

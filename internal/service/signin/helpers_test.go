@@ -100,7 +100,7 @@ func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
 	fx.heard = fmt.Appendln(fx.heard, c.Req)
 	if c.Method.Name == fx.stops {
 		fx.stops = ""
-		done(entity.Result{Err: entity.Errorf(entity.Unknown, "the server has stopped")})
+		done(entity.Result{Err: &entity.Error{Code: entity.Unknown, Msg: "the server has stopped"}})
 		return
 	}
 	out, err := fx.server.Call(c)

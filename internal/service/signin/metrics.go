@@ -16,7 +16,7 @@ const (
 	codeWithheld   = "withheld"
 )
 
-// channels has the values of the label "channel".
+// channels maps credential methods to values of the "channel" label.
 var channels = map[pb.Credential_Method]string{pb.Credential_MAIL: "mail", pb.Credential_PHONE: "phone"}
 
 func newCodeCounter(reg prometheus.Registerer) *prometheus.CounterVec {

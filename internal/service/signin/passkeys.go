@@ -10,18 +10,18 @@ import (
 	"github.com/go-webauthn/webauthn/protocol/webauthncose"
 	"github.com/go-webauthn/webauthn/webauthn"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// maxPasskeyBytes bounds what is stored of a passkey. One with RSA and the longest id has 3 KB.
+// maxPasskeyBytes limits a stored passkey. An RSA passkey with the longest possible ID takes 3 KB.
 const maxPasskeyBytes = 8 << 10
 
-// maxModulusBits bounds an RSA key. Devices use 2,048. Anybody can ask for a signature to be checked, which
-// takes 200 ms with the largest key that would fit.
+// maxModulusBits limits RSA key size; real authenticators use 2,048 bits. Anyone can trigger a signature
+// check, which would take 200 ms with the largest key that fits in maxPasskeyBytes.
 const maxModulusBits = 4096
 
-// relyingParty requires that the device checks a face, a finger or a PIN, so a passkey is two factors.
+// relyingParty returns the tenant's WebAuthn relying party. It requires user verification (biometrics or a
+// PIN), so a passkey counts as two factors.
 func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
 	config := &webauthn.Config{
 		RPID: t.host(), RPDisplayName: t.host(), RPOrigins: []string{t.url()},
@@ -38,7 +38,7 @@ func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
 	}
 	party, err := webauthn.New(config)
 	if err != nil || net.ParseIP(t.host()) != nil {
-		return nil, entity.Errorf(entity.Unsupported, "passkeys do not work here: they need a domain in public_url, and valid passkey_origins")
+		return nil, errPasskeysUnavailable
 	}
 	return party, nil
 }
@@ -62,7 +62,7 @@ func (k webAuthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
 	return all
 }
 
-// ceremony returns the challenge and the options with which a browser uses or makes a passkey.
+// ceremony returns the encrypted challenge and the JSON options for a WebAuthn registration or sign-in.
 func (rq *request) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, options any) (string, string, error) {
 	kept, err := json.Marshal(session)
 	if err != nil {
@@ -72,15 +72,13 @@ func (rq *request) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, op
 	return rq.tickets.seal(rq.ticket(use, challenge(&pb.Credential{Method: pb.Credential_PASSKEY}), string(kept))), string(shown), err
 }
 
-// resume returns what is needed to check the answer to a ceremony.
+// resume restores the WebAuthn session from a ticket that ceremony created.
 func (rq *request) resume(t *pb.Ticket) (party *webauthn.WebAuthn, session webauthn.SessionData, err error) {
 	if party, err = rq.relyingParty(); err == nil {
 		err = json.Unmarshal([]byte(t.Notes[0]), &session)
 	}
 	return party, session, err
 }
-
-var errPasskey = entity.Errorf(entity.Denied, "this passkey does not work here")
 
 func (rq *request) usePasskey() (*pb.UsePasskeyResponse, error) {
 	party, err := rq.relyingParty()
@@ -95,7 +93,8 @@ func (rq *request) usePasskey() (*pb.UsePasskeyResponse, error) {
 	return resp, err
 }
 
-// checkPasskey checks a signature with the passkeys of a user. Without one, the passkey says whose it is.
+// checkPasskey verifies a WebAuthn assertion against a user's passkeys. If userID is empty, the
+// assertion's user handle identifies the user.
 func (rq *request) checkPasskey(t *pb.Ticket, answer, userID string) (signInAttempt, error) {
 	party, session, err := rq.resume(t)
 	if err != nil {
@@ -103,7 +102,7 @@ func (rq *request) checkPasskey(t *pb.Ticket, answer, userID string) (signInAtte
 	}
 	signed, err := protocol.ParseCredentialRequestResponseBytes([]byte(answer))
 	if err != nil {
-		return signInAttempt{}, errPasskey
+		return signInAttempt{}, errPasskeyInvalid
 	}
 	at, err := rq.loadAccount(cmp.Or(userID, string(signed.Response.UserHandle)))
 	if err != nil {
@@ -111,7 +110,7 @@ func (rq *request) checkPasskey(t *pb.Ticket, answer, userID string) (signInAtte
 	}
 	key, err := party.ValidateDiscoverableLogin(func(_, _ []byte) (webauthn.User, error) { return webAuthnUser{account: at}, nil }, session, signed)
 	if err != nil {
-		return signInAttempt{}, errPasskey
+		return signInAttempt{}, errPasskeyInvalid
 	}
 	t.Proves.Credential.Name, t.Proves.Credential.Uses = rq.sealed("passkey", string(key.ID)), signed.Response.AuthenticatorData.Counter
 	return signInAttempt{user: at.user, first: t.Proves}, nil
@@ -134,7 +133,8 @@ func (rq *request) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse
 	return resp, err
 }
 
-// checkNewPasskey keeps only what later signatures are checked with, and not who has made the device.
+// checkNewPasskey verifies a WebAuthn registration. It keeps only the data needed to verify signatures,
+// and discards the authenticator's make and model.
 func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
 	party, session, err := rq.resume(t)
 	if err != nil {
@@ -142,17 +142,18 @@ func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.VerifiedPro
 	}
 	made, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
 	if err != nil || !cheapToVerify(made.Response.AttestationObject.AuthData.AttData.CredentialPublicKey) {
-		return nil, errPasskey
+		return nil, errPasskeyInvalid
 	}
-	// No attestation was asked for, and its certificates could have keys of any size.
+	// Ignore any attestation: none was requested, and its certificates could contain arbitrarily large
+	// keys.
 	made.Response.AttestationObject.Format, made.Response.AttestationObject.AttStatement = string(protocol.AttestationFormatNone), nil
 	key, err := party.CreateCredential(webAuthnUser{account: account{user: rq.Caller.User}}, session, made)
 	if err != nil {
-		return nil, errPasskey
+		return nil, errPasskeyInvalid
 	}
 	public, err := json.Marshal(webauthn.Credential{ID: key.ID, PublicKey: key.PublicKey, Flags: key.Flags})
 	if err != nil || len(public) > maxPasskeyBytes {
-		return nil, errPasskey
+		return nil, errPasskeyInvalid
 	}
 	c := t.Proves.Credential
 	c.Name, c.Verifier, c.Uses = rq.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount

@@ -30,31 +30,33 @@ import (
 
 var passwordSignUp = policy.NewBool("password_sign_up", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"baba": true, "easemob": true, "dev": true, "bench": true},
-	About:    "lets people sign up with nothing but a username and a password. Nobody can help them if they forget it."})
+	About:    "lets users sign up with only a username and password. Such users cannot reset a forgotten password."})
 
 const (
-	// minPasswordLength and maxPasswordLength bound a password, in characters.
+	// minPasswordLength and maxPasswordLength are in characters.
 	minPasswordLength, maxPasswordLength = 8, 256
-	// maxHashQueue bounds the passwords that wait to be hashed. 32 take about three seconds.
+	// maxHashQueue limits the passwords waiting to be hashed. A full queue takes about 3 seconds to drain.
 	maxHashQueue = 32
-	// maxRangeBytes bounds an answer about breached passwords. Usual ones have 80 KB.
+	// maxRangeBytes limits a response from the breached password service. A typical response is 80 KB.
 	maxRangeBytes = 1 << 20
 )
 
-// hashParams is what OWASP recommends for argon2id. Each hash names its own, so it can be raised.
+// hashParams are OWASP's recommended Argon2id parameters. Each hash records its parameters, so they can be
+// raised later.
 var hashParams = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 1, SaltLength: 16, KeyLength: 32}
 
-// usualTries is how many passwords an address sends before it waits apart from the others. So it takes hundreds of addresses to fill their queue.
+// usualTries is the rate of password attempts above which an IP address moves to the throttled queue.
+// Filling the main queue therefore takes hundreds of addresses.
 var usualTries = ratelimit.Per(10, 5*time.Minute)
 
 // hashPool limits the CPU time of password hashing. It uses a quarter of the cores, at least one,
-// at a duty cycle of 50 %.
+// at a duty cycle of 50%.
 type hashPool struct {
 	queue, cores chan struct{}
 	reserve      chan struct{} // the queue of devices that are known or signed in
 	throttled    chan struct{} // the queue of addresses that have exceeded usualTries
 	tries        ratelimit.Buckets[netip.Prefix]
-	addresses    *ratelimit.Addresses // none has more than an eighth of the queue
+	addresses    *ratelimit.Addresses // limits each address to an eighth of the queue
 }
 
 func newHashPool() *hashPool {
@@ -66,7 +68,6 @@ func newHashPool() *hashPool {
 }
 
 func (h *hashPool) do(ctx context.Context, from netip.Addr, known bool, hash func() error) error {
-	busy := entity.Errorf(entity.Overloaded, "too many people sign in with a password just now; try again in a moment")
 	queue := h.queue
 	if known {
 		queue = h.reserve
@@ -74,40 +75,40 @@ func (h *hashPool) do(ctx context.Context, from netip.Addr, known bool, hash fun
 		queue = h.throttled
 	}
 	if !h.addresses.Take(ratelimit.SiteOf(from)) {
-		return busy
+		return errPasswordHashingOverloaded
 	}
 	defer h.addresses.Release(ratelimit.SiteOf(from))
 	select {
 	case queue <- struct{}{}:
 		defer func() { <-queue }()
 	default:
-		return busy
+		return errPasswordHashingOverloaded
 	}
 	select {
 	case h.cores <- struct{}{}:
 	case <-ctx.Done():
-		return busy
+		return errPasswordHashingOverloaded
 	}
 	defer func(began time.Time) { time.AfterFunc(time.Since(began), func() { <-h.cores }) }(time.Now())
 	return hash()
 }
 
-// peppered returns what is hashed. Rows alone are not enough to try passwords, and different keyboards
-// give the same one.
+// peppered returns the Argon2id input for a password. The keyed hash prevents offline guessing from leaked
+// rows alone, and NFKC normalization makes the password independent of the keyboard.
 func (rq *request) peppered(password string) string {
 	return rq.sealed("password", norm.NFKC.String(password))
 }
 
-// newPassword returns the credential for a password that is good enough.
+// newPassword checks a new password's strength, and returns its hashed credential.
 func (rq *request) newPassword(way pb.Credential_Method, password, username string) (*pb.VerifiedProof, error) {
 	if n := utf8.RuneCountInString(password); n < minPasswordLength || n > maxPasswordLength {
-		return nil, entity.Errorf(entity.Invalid, "a password has from %d to %d characters", minPasswordLength, maxPasswordLength)
+		return nil, errInvalidPasswordLength.With(minPasswordLength, maxPasswordLength)
 	}
 	if isWeakPassword(password, username) {
-		return nil, entity.Errorf(entity.Invalid, "this password is too easy to guess; choose another")
+		return nil, errPasswordTooWeak
 	}
 	if rq.breached(password) {
-		return nil, entity.Errorf(entity.Invalid, "this password was stolen somewhere else, so attackers try it first; choose another")
+		return nil, errPasswordBreached
 	}
 	c := &pb.Credential{Method: way, Name: rand.Text()}
 	return challenge(c), rq.hashPool.do(rq.ctx, rq.From, rq.Caller.User != "", func() (err error) {
@@ -116,8 +117,9 @@ func (rq *request) newPassword(way pb.Credential_Method, password, username stri
 	})
 }
 
-// isWeakPassword reports whether a password is the username, a common one, a name, an English word or a run of letters or keys, also backwards, or has at most four different characters.
-// zxcvbn could judge all of that, but would build its tables at each start of the program.
+// isWeakPassword reports whether a password, read in either direction, is the username, a common password,
+// a name, an English word or a key sequence. A password with four or fewer distinct characters is also
+// weak. The full zxcvbn estimator is not used, because it builds its tables at every program start.
 func isWeakPassword(password, username string) bool {
 	chars := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
 	forwards := string(chars)
@@ -139,32 +141,34 @@ func isWeakPassword(password, username string) bool {
 	return len(slices.Compact(chars)) <= 4
 }
 
-// breached asks for all stolen passwords whose hash begins like that of this one.
+// breached reports whether password appears in a known data breach. It sends only a 5-character prefix of
+// the SHA-1 hash (k-anonymity).
 func (rq *request) breached(password string) (found bool) {
 	if rq.BreachedPasswords == "" {
 		return false
 	}
 	hash := fmt.Sprintf("%X", sha1.Sum([]byte(password)))
-	_ = rq.callUpstream(rq.breachUpstream, func(ctx context.Context) error { // If it fails, people can still change a password.
+	_ = rq.callUpstream(rq.breachUpstream, func(ctx context.Context) error { // Fail open, so that an outage does not block password changes.
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, rq.BreachedPasswords+hash[:5], nil)
 		if err != nil {
-			return errors.New("its address is not valid")
+			return errors.New("invalid breached_passwords URL")
 		}
 		resp, err := httpClient.Do(req)
 		if err != nil {
-			return errors.Unwrap(err) // Without the address, which has a part of the hash.
+			return errors.Unwrap(err) // Strip the URL, which contains the hash prefix.
 		}
 		all, err := io.ReadAll(io.LimitReader(resp.Body, maxRangeBytes))
 		if found = bytes.Contains(all, []byte(hash[5:])); resp.StatusCode != http.StatusOK {
-			err = fmt.Errorf("it has answered %d", resp.StatusCode)
+			err = fmt.Errorf("unexpected status %d", resp.StatusCode)
 		}
 		return errors.Join(err, resp.Body.Close())
 	})
 	return found
 }
 
-// checkPassword counts a guess at a name before it is checked, so that many at once are no more than one
-// after the other. It does the same work if there is no account or no password.
+// checkPassword verifies a password. It records the attempt first, so that concurrent guesses cannot
+// exceed the limit. It computes a hash even if the account or password does not exist, so that timing
+// reveals neither.
 func (rq *request) checkPassword(name string, at account, way pb.Credential_Method, password string) (*pb.VerifiedProof, error) {
 	stored := pb.FindCredential(at.GetCredentials(), way, "")
 	p, guesses := challenge(&pb.Credential{Method: way, Name: stored.GetName()}), rq.sealed("guesses", way.String(), name)
@@ -181,13 +185,13 @@ func (rq *request) checkPassword(name string, at account, way pb.Credential_Meth
 		return err
 	})
 	if err == nil && !right {
-		return nil, entity.Errorf(entity.Denied, "this password is not right")
+		return nil, errPasswordIncorrect
 	}
 	p.WrongTries = rq.withdrawAttempt(guesses, p)
 	return p, err
 }
 
-// byPassword checks a name and a password, or takes them for a new account.
+// byPassword handles a sign-in or sign-up with a name and password.
 func (rq *request) byPassword(req *pb.FinishSignInRequest) (in signInAttempt, err error) {
 	var at account
 	name := strings.ToLower(strings.TrimLeft(strings.TrimSpace(req.Proof.GetName()), "@"))
@@ -201,8 +205,8 @@ func (rq *request) byPassword(req *pb.FinishSignInRequest) (in signInAttempt, er
 		return in, err
 	}
 	p, err := rq.checkPassword(name, at, pb.Credential_PASSWORD, req.Proof.GetAnswer())
-	if req.SignUp && err != nil && entity.Public(err).Code == entity.Denied { // With the right password it is a repeated request.
-		err = entity.Errorf(entity.Conflict, "this name cannot be used for a new account; choose another username")
+	if req.SignUp && err != nil && entity.Public(err).Code == entity.Denied { // A correct password would mean a retried sign-up.
+		err = errUsernameUnavailable
 	}
 	return signInAttempt{user: at.user, first: p}, err
 }
@@ -215,21 +219,21 @@ func (rq *request) lookUpUsername(username string) (account, error) {
 	return rq.loadAccount(found.GetUserId())
 }
 
-// signUpByPassword takes a username for a new user. The account follows from that by itself, so a server
-// that stops before Enter leaves no username without one. A repeated request computes the same user id.
+// signUpByPassword claims a username for a new user. The claim creates the account through a durable tell,
+// so a crash cannot leave a username without an account. A retry derives the same user ID.
 func (rq *request) signUpByPassword(req *pb.FinishSignInRequest, username string) (in signInAttempt, err error) {
 	switch {
 	case !passwordSignUp.Of(rq.Policy) || !user.CreateUsers.Of(rq.Policy):
-		return in, entity.Errorf(entity.Denied, "a username and a password are not enough for a new account here")
+		return in, errPasswordSignUpDisabled
 	case req.RequestId == "":
-		return in, entity.Errorf(entity.Invalid, "a sign-up with a password needs a request_id")
+		return in, entity.ErrFieldRequired.With("request_id")
 	}
 	if err := rq.spend(rq.addressBudget()); err != nil {
 		return in, err
 	}
 	in = signInAttempt{user: rq.newUserID(username, req.RequestId), create: true}
 	if at, err := rq.loadAccount(in.user); err != nil || at.Exists {
-		return in, cmp.Or[error](err, entity.Errorf(entity.Conflict, "this request has created an account already; use a new request_id"))
+		return in, cmp.Or[error](err, entity.ErrRequestIDReused)
 	}
 	if in.first, err = rq.newPassword(pb.Credential_PASSWORD, req.Proof.Answer, username); err == nil {
 		_, err = call[*pb.SignUpByNameResponse](rq, rq.as(in.user), &pb.SignUpByNameRequest{Username: username, Password: in.first.Credential})
@@ -251,7 +255,7 @@ func (rq *request) setPassword(req *pb.SetPasswordRequest) (*pb.SetPasswordRespo
 	case err != nil:
 		return nil, err
 	case strings.Contains(strings.ToLower(req.Hint), strings.ToLower(req.Password)):
-		return nil, entity.Errorf(entity.Invalid, "the hint must not contain the password")
+		return nil, errHintContainsPassword
 	}
 	p.Credential.Label = req.Hint
 	return &pb.SetPasswordResponse{}, rq.storeCredential(&pb.StoreCredentialRequest{Proved: p})

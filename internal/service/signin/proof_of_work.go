@@ -16,7 +16,8 @@ import (
 )
 
 var workDifficulty = policy.NewInt("proof_of_work_difficulty", 1000, policy.Setting[int]{Unit: "attempts", Min: 1, Max: 10_000,
-	About: "is the average number of attempts that solve the proof of work for a code; the maximum is twice that. An attempt takes 1 to 3 ms in a browser."})
+	About: "is the average number of attempts needed to solve the proof of work for a verification code. The maximum is twice the " +
+		"average. An attempt takes 1 to 3 ms in a browser."})
 
 // workIterations is the PBKDF2 iteration count of one attempt. Creating a challenge and verifying a
 // solution each cost the server one attempt. Tests lower it.
@@ -25,7 +26,7 @@ var workIterations = 5000
 const (
 	// workTTL is how long a client has to solve a challenge. It also limits how many solutions an attacker can prepare.
 	workTTL = 5 * time.Minute
-	// maxSolutionBytes limits an encoded solution. A usual one has about 700 bytes.
+	// maxSolutionBytes limits an encoded solution, which is typically about 700 bytes.
 	maxSolutionBytes = 2048
 )
 
@@ -49,17 +50,17 @@ func (rq *request) checkProofOfWork(recipient *pb.Credential, solution string) e
 	var payload altcha.Payload
 	text, err := base64.StdEncoding.DecodeString(solution)
 	if err != nil || len(solution) > maxSolutionBytes || json.Unmarshal(text, &payload) != nil {
-		return entity.Errorf(entity.Invalid, `proof_of_work must be the base64 encoding of {"challenge": …, "solution": …}`)
+		return entity.ErrFieldInvalid.With("proof_of_work", `must be the base64 encoding of {"challenge": …, "solution": …}`)
 	}
 	result, err := altcha.VerifySolution(altcha.VerifySolutionOptions{
 		Challenge: payload.Challenge, Solution: payload.Solution, DeriveKey: altcha.DeriveKeyPBKDF2(), HMACSignatureSecret: rq.workKey(recipient),
 	})
 	if err != nil || !result.Verified && !result.Expired {
-		return entity.Errorf(entity.Invalid, "proof_of_work does not solve a challenge for this installation and recipient; omit it to get a new challenge")
+		return errProofOfWorkInvalid
 	}
 	key, once := budgetKey{rq.Number, payload.Challenge.Parameters.Nonce}, ratelimit.Per(1, workTTL)
 	if result.Expired || rq.budgets.solutions.Take(key, once, time.Now()) > 0 {
-		return entity.Errorf(entity.Expired, "proof_of_work has expired or was already used; omit it to get a new challenge")
+		return errProofOfWorkExpired
 	}
 	return nil
 }

@@ -19,11 +19,11 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// httpClient is the client for the services that an operator has named.
+// httpClient calls the external services that the operator has configured.
 var httpClient = &http.Client{Timeout: requestTimeout}
 
-// A provider is asked for its addresses when it is first needed, so the server also starts while it is
-// down.
+// A provider is a configured identity provider. Its discovery document is fetched on first use, so that
+// the server can start while the provider is down.
 type provider struct {
 	Provider
 	upstream
@@ -78,15 +78,15 @@ func (p *provider) issuerOf(id *oidc.IDToken) (issuer string, ok bool) {
 	return issuer, err == nil && issuer == id.Issuer && issuer != template && matchesTemplate(issuer, template)
 }
 
-// withProvider calls do with the settings of the provider that a ticket names. Kith asks for no address and no
-// name, only for who it is.
+// withProvider calls do with the OAuth configuration of the ticket's provider. It requests only the openid
+// scope, not the user's email address or name.
 func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Config) error) error {
 	p, back := rq.providers[t.Notes[0]], t.Notes[1]
 	switch {
 	case p == nil:
-		return entity.Errorf(entity.NotFound, "there is no such provider; SignIn.Methods lists them")
+		return errSignInProviderNotFound
 	case back != rq.url()+"/" && !slices.Contains(p.ReturnURLs, back):
-		return entity.Errorf(entity.Invalid, "return_to is not among the return_urls of this provider")
+		return entity.ErrFieldInvalid.With("return_to", "must be one of the provider's return_urls")
 	}
 	return rq.callUpstream(p.upstream, func(ctx context.Context) error {
 		if ctx = oidc.ClientContext(ctx, httpClient); p.found.Load() == nil {
@@ -102,7 +102,7 @@ func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider
 	})
 }
 
-// secrets returns what ties the provider's answer to a ticket.
+// secrets derives the OAuth state, nonce and PKCE verifier that bind the provider's response to a ticket.
 func (rq *request) secrets(t *pb.Ticket) (state, nonce, verifier string) {
 	text := func(purpose string) string { return encoding.EncodeToString(rq.tickets.derive("provider "+purpose, t)) }
 	return text("state"), text("nonce"), text("verifier")
@@ -114,7 +114,7 @@ func (rq *request) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderRespo
 	return resp, rq.withProvider(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
 		state, nonce, verifier := rq.secrets(t)
 		resp.Url = client.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
-		added, err := url.ParseQuery(strings.TrimPrefix(resp.Url, client.Endpoint.AuthURL)[1:]) // After what the provider has asked for itself.
+		added, err := url.ParseQuery(strings.TrimPrefix(resp.Url, client.Endpoint.AuthURL)[1:]) // Check only the parameters that Kith added.
 		return cmp.Or(err, processors.SignIn.Admit(added))
 	})
 }
@@ -123,7 +123,7 @@ func (rq *request) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderRespo
 // and the subject, never an email address that the provider claims. The provider's tokens are discarded.
 func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.VerifiedProof, error) {
 	return t.Proves, rq.withProvider(t, func(ctx context.Context, p *provider, client *oauth2.Config) error {
-		denied := entity.Errorf(entity.Denied, "%s has not confirmed who you are; begin again", p.Title)
+		denied := errProviderSignInFailed.With(p.Title)
 		state, nonce, verifier := rq.secrets(t)
 		back, err := url.Parse(answer)
 		if err != nil {
@@ -139,7 +139,7 @@ func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.VerifiedProof
 		case answered && refused.ErrorCode == "invalid_grant":
 			return denied
 		case answered:
-			return fmt.Errorf("it has answered %d %.40s", refused.Response.StatusCode, refused.ErrorCode)
+			return fmt.Errorf("token endpoint returned %d %.40s", refused.Response.StatusCode, refused.ErrorCode)
 		case err != nil:
 			return err
 		}

@@ -36,16 +36,18 @@ import (
 )
 
 const (
-	// requestTimeout bounds a request, with everything that it waits for. 8 s: less than clients wait.
+	// requestTimeout limits a whole request, including upstream calls. It is shorter than the clients'
+	// timeout.
 	requestTimeout = 8 * time.Second
-	// maxUpstreamRequests bounds the requests of a tenant that wait for one other server. Without it a mail server
-	// that hangs would take all connections.
+	// maxUpstreamRequests limits a tenant's concurrent requests to each external server, so that one hung
+	// server cannot use up all connections.
 	maxUpstreamRequests = 16
-	// minSecretLength and maxSecretLength bound the secret of an installation. 22 characters hold 128 bits.
+	// minSecretLength and maxSecretLength limit an installation secret. 22 base64 characters encode 128
+	// bits.
 	minSecretLength, maxSecretLength = 22, 128
 )
 
-// A Node runs calls. host.Host is one.
+// A Node runs entity calls. host.Host implements it.
 type Node interface {
 	invoke.Submitter
 	Now() time.Time
@@ -55,15 +57,15 @@ type Node interface {
 type Deps struct {
 	Registry  *entity.Registry
 	Node      Node
-	Secret    entity.Secret    // of the store: for names and passwords, which a backup must keep
-	Monotonic func() time.Time // for limits
+	Secret    entity.Secret    // the store's secret, for hashes of names and passwords that must survive a restore
+	Monotonic func() time.Time // the clock for rate limits
 	Post      func(ctx context.Context, hook outbound.Webhook, id string, body []byte) (answer []byte, err error)
-	Mailbox   *Mailbox // takes the codes that nothing else sends; nil except on a development server
+	Mailbox   *Mailbox // captures codes if no delivery is configured; nil except on a development server
 	Log       *slog.Logger
 	Metrics   prometheus.Registerer
 }
 
-// A Tenant is a tenant whose people sign in here.
+// A Tenant holds the settings of a tenant that uses the built-in sign-in.
 type Tenant struct {
 	Config
 	Name     string
@@ -71,8 +73,8 @@ type Tenant struct {
 	Policy   *policy.Policy
 	Audience string
 	GeoIP    GeoIP
-	Key      ed25519.PrivateKey // signs tokens. It is in no backup, so codes and tickets depend on it, too
-	Page     func() string      // the address of the web client, if Config.URL is empty
+	Key      ed25519.PrivateKey // signs tokens; also keys codes and tickets, because it is never backed up
+	Page     func() string      // returns the web client's URL; used if Config.URL is empty
 }
 
 // Service handles the sign-in methods of all tenants. It is safe for concurrent use.
@@ -88,7 +90,7 @@ type Service struct {
 	tenants map[entity.Tenant]*tenant
 }
 
-// A tenant never changes; Set replaces it.
+// A tenant is the runtime state of a Tenant. It is immutable; Set replaces it.
 type tenant struct {
 	Tenant
 	tickets                                     ticketCodec
@@ -108,11 +110,13 @@ func New(deps Deps) *Service {
 func (s *Service) Set(t Tenant) {
 	ready := &tenant{
 		Tenant: t, tickets: newTicketCodec(t.Key.Seed()), providers: map[string]*provider{},
-		mailUpstream: newUpstream("the mail server"), phoneUpstream: newUpstream("the service for SMS and calls"), breachUpstream: newUpstream("the list of breached passwords"),
+		mailUpstream:   newUpstream("mail", "the email server"),
+		phoneUpstream:  newUpstream("phone", "the SMS and call service"),
+		breachUpstream: newUpstream("breached_passwords", "the breached password service"),
 	}
 	for name, p := range t.Providers {
 		p.Title = cmp.Or(p.Title, name)
-		ready.providers[name] = &provider{Provider: p, upstream: newUpstream(p.Title)}
+		ready.providers[name] = &provider{Provider: p, upstream: newUpstream(name, p.Title)}
 	}
 	s.initMetrics(t.Name)
 	s.mu.Lock()
@@ -126,8 +130,8 @@ type request struct {
 	*tenant
 	*httpapi.RequestInfo
 	ctx          context.Context
-	installation *pb.Installation // may be nil for somebody who has a token
-	device       string           // of the installation
+	installation *pb.Installation // may be nil if the caller has a token
+	device       string           // the device ID, derived from the installation secret
 }
 
 // Answer implements httpapi.Handler.
@@ -171,37 +175,38 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	case *pb.UserTokenRequest:
 		return rq.userToken(req)
 	}
-	return nil, fmt.Errorf("nothing answers a %T", req)
+	return nil, fmt.Errorf("no handler for %T", req)
 }
 
-// admit finds the tenant and the device of a request, and counts it.
+// admit resolves a request's tenant and device, and applies the rate limit.
 func (rq *request) admit(req proto.Message) error {
 	if r, ok := req.(interface{ GetInstallation() *pb.Installation }); ok {
 		rq.installation = r.GetInstallation()
 	}
 	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil {
-		return entity.Errorf(entity.Unsupported, `this needs a tenant with accounts = "kith"; if there are several, name one in installation.tenant`)
+		return errSignInNotEnabled
 	}
 	secret := rq.installation.GetSecret()
 	switch {
 	case rq.installation == nil && rq.Caller.Tenant != 0:
 		rq.device = rq.Caller.Device
 	case len(secret) < minSecretLength || len(secret) > maxSecretLength:
-		return entity.Errorf(entity.Invalid, "installation.secret must be %d to %d random characters, which the app keeps", minSecretLength, maxSecretLength)
+		return errInvalidInstallationSecret.With(minSecretLength, maxSecretLength)
 	default:
-		if strings.ContainsFunc(rq.installation.Model+rq.installation.Os, user.IsLayoutControl) { // The owner reads them before they let it in.
-			return entity.Errorf(entity.Invalid, "installation.model and os must not contain control characters")
+		if strings.ContainsFunc(rq.installation.Model+rq.installation.Os, user.IsLayoutControl) { // Prevent spoofing of the approval prompt, which shows both.
+			return entity.ErrFieldInvalid.With("installation", "must not contain control characters in model or os")
 		}
 		rq.device = rq.sealed("installation", secret)[1:]
 	}
 	if _, refreshes := req.(*pb.RefreshRequest); refreshes || rq.Caller.Key() != "" {
-		return nil // They have limits of their own.
+		return nil // Refreshes and server keys have their own rate limits.
 	}
 	return rq.spend(rq.requestBudget())
 }
 
-// findTenant returns the tenant of the caller, or else the one with a name, or else the only one of this server
-// or of this host name. It may be nil.
+// findTenant returns the authenticated caller's tenant, or else the named tenant. If name is empty, it
+// returns the server's only tenant or the one that matches the request's host. It returns nil if there is
+// no unique match.
 func (rq *request) findTenant(name string) *tenant {
 	rq.mu.RLock()
 	defer rq.mu.RUnlock()
@@ -245,7 +250,7 @@ func (t *tenant) url() string {
 	return t.Page()
 }
 
-// host returns the name under which people know the server.
+// host returns the tenant's public host name.
 func (t *tenant) host() string {
 	u, err := url.Parse(t.url())
 	if err != nil {
@@ -258,7 +263,7 @@ func (rq *request) sealed(purpose string, parts ...string) string {
 	return rq.Secret.HashedName(rq.Number, purpose, parts...)
 }
 
-// network returns where the request comes from, without the end of the address.
+// network returns the client's IPv4 /24 or IPv6 /48 prefix, or "" if the address is unknown.
 func (rq *request) network() string {
 	bits := 24
 	if rq.From.Is6() {
@@ -270,7 +275,7 @@ func (rq *request) network() string {
 	return ""
 }
 
-// as returns the caller for the device of this request, as a user or, without one, as nobody.
+// as returns a caller for this request's device and the given user. An empty userID makes it anonymous.
 func (rq *request) as(userID string) entity.Caller {
 	if userID == "" {
 		return entity.Caller{Tenant: rq.Number, Device: rq.device}
@@ -282,33 +287,34 @@ func (rq *request) as(userID string) entity.Caller {
 func call[Resp proto.Message](rq *request, as entity.Caller, req proto.Message) (Resp, error) {
 	resp, err := invoke.Call[Resp](rq.ctx, rq.Node, rq.Registry, as, req)
 	if err != nil && errors.Is(err, rq.ctx.Err()) {
-		err = entity.Errorf(entity.Unknown, "there was no answer in time; send the same request again")
+		err = errSignInTimeout
 	}
 	return resp, err
 }
 
 // upstream limits concurrent requests to an external server and counts its consecutive failures.
 type upstream struct {
+	id       string // the name in the configuration
 	name     string
 	waiting  chan struct{}
-	failures *atomic.Int64 // in a row
+	failures *atomic.Int64
 }
 
-func newUpstream(name string) upstream {
-	return upstream{name, make(chan struct{}, maxUpstreamRequests), new(atomic.Int64)}
+func newUpstream(id, name string) upstream {
+	return upstream{id, name, make(chan struct{}, maxUpstreamRequests), new(atomic.Int64)}
 }
 
-// manyFailures in a row are more than one bad address.
+// manyFailures is the number of consecutive failures that suggests an outage rather than one bad address.
 const manyFailures = 3
 
-// Warning returns an error if the last codes of a tenant could not be sent.
+// Warning returns an error if any tenant's email or SMS delivery is failing repeatedly.
 func (s *Service) Warning() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, t := range s.tenants {
 		for _, u := range []upstream{t.mailUpstream, t.phoneUpstream} {
 			if u.failures.Load() >= manyFailures {
-				return fmt.Errorf("people get no codes to sign in, because %s fails; the log says why", u.name)
+				return fmt.Errorf("sign-in codes are not being delivered because %s is failing; see the log for details", u.name)
 			}
 		}
 	}
@@ -323,9 +329,10 @@ func (u notSentError) Unwrap() error { return u.error }
 // upstreamTimeout limits a call to another server. It leaves time for the rest of the request.
 func (s *Service) upstreamTimeout() time.Duration { return s.timeout * 3 / 4 }
 
-// callUpstream calls another server. Its errors are logged, so they must not say anything about a person.
+// callUpstream calls an external server with a concurrency limit and a timeout. Errors from do are logged,
+// so they must not contain personal data.
 func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) error {
-	silent := entity.Errorf(entity.Overloaded, "%s does not answer; try again in a moment", u.name)
+	silent := errSignInServiceUnavailable.With(entity.Label{Value: u.id, Text: u.name})
 	select {
 	case u.waiting <- struct{}{}:
 		defer func() { <-u.waiting }()
@@ -340,6 +347,6 @@ func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) 
 		return err
 	}
 	u.failures.Add(1)
-	rq.Log.Warn("a server that sign-in needs has failed", "tenant", rq.Name, "server", u.name, "error", err)
+	rq.Log.Warn("sign-in upstream request failed", "tenant", rq.Name, "server", u.name, "error", err)
 	return silent
 }

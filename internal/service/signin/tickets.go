@@ -12,11 +12,11 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-// ticketTTLs says how long each kind of ticket is valid. A refresh token lasts as long as its device.
+// ticketTTLs is the lifetime of each kind of ticket. Refresh tokens are valid as long as their device is
+// signed in.
 var ticketTTLs = map[pb.Ticket_Use]time.Duration{
 	pb.Ticket_CODE: 5 * time.Minute, pb.Ticket_PASSKEY: 5 * time.Minute, pb.Ticket_NEW_PASSKEY: 5 * time.Minute,
 	pb.Ticket_PROVIDER: 10 * time.Minute, pb.Ticket_SECOND: 10 * time.Minute,
@@ -35,14 +35,14 @@ func newTicketCodec(secret []byte) ticketCodec {
 	t := ticketCodec{secret: secret}
 	var err error
 	if t.cipher, err = chacha20poly1305.NewX(t.mac("tickets", nil)); err != nil {
-		panic(err) // Not possible: the key has 32 bytes.
+		panic(err) // Unreachable: the key is always 32 bytes.
 	}
 	return t
 }
 
 func (t ticketCodec) mac(purpose string, of []byte) []byte {
 	mac := hmac.New(sha256.New, t.secret)
-	_, _ = mac.Write(slices.Concat([]byte(purpose), []byte{0}, of)) // A hash never fails.
+	_, _ = mac.Write(slices.Concat([]byte(purpose), []byte{0}, of)) // Writing to a hash never fails.
 	return mac.Sum(nil)
 }
 
@@ -54,19 +54,19 @@ func (t ticketCodec) derive(purpose string, ticket *pb.Ticket) []byte {
 func bytesOf(ticket *pb.Ticket) []byte {
 	b, err := ticket.MarshalVT()
 	if err != nil {
-		panic(err) // Not possible: it has no field that can be invalid.
+		panic(err) // Unreachable: marshaling a Ticket cannot fail.
 	}
 	return b
 }
 
-// seal encrypts a ticket. The nonce is computed from the ticket, so a repeated request gets the same
-// text although it is stored nowhere.
+// seal encrypts a ticket. The nonce is derived from the ticket, so a retry gets the same ciphertext
+// without any stored state.
 func (t ticketCodec) seal(ticket *pb.Ticket) string {
 	nonce := slices.Clip(t.derive("nonce", ticket)[:t.cipher.NonceSize()])
 	return encoding.EncodeToString(t.cipher.Seal(nonce, nonce, bytesOf(ticket), nil))
 }
 
-// open returns nil for a text that seal has not made.
+// open decrypts a ticket. It returns nil if text is malformed or forged.
 func (t ticketCodec) open(text string) *pb.Ticket {
 	b, err := encoding.DecodeString(text)
 	n, ticket := t.cipher.NonceSize(), &pb.Ticket{}
@@ -79,12 +79,13 @@ func (t ticketCodec) open(text string) *pb.Ticket {
 	return ticket
 }
 
-// ticket returns a new ticket for the device of this request, and for its user if it has a token.
+// ticket returns a new ticket that is bound to this request's bearer.
 func (rq *request) ticket(use pb.Ticket_Use, proves *pb.VerifiedProof, notes ...string) *pb.Ticket {
 	return &pb.Ticket{Use: use, Device: rq.bearer(use), Until: rq.Node.Now().Add(ticketTTLs[use]).Unix(), Proves: proves, Notes: notes}
 }
 
-// bearer returns to whom a kind of ticket is bound in this request.
+// bearer returns the identity that a ticket is bound to: the device, the signed-in user and device, or
+// nothing for a QR link.
 func (rq *request) bearer(use pb.Ticket_Use) string {
 	switch use {
 	case pb.Ticket_LINK:
@@ -95,21 +96,21 @@ func (rq *request) bearer(use pb.Ticket_Use) string {
 	return rq.device
 }
 
-// redeem returns a ticket that is valid now, for this device and for one of some uses.
+// redeem decrypts a ticket, and checks its use, bearer and expiry.
 func (rq *request) redeem(text string, uses ...pb.Ticket_Use) (*pb.Ticket, error) {
 	t := rq.tickets.open(text)
 	if t == nil || !slices.Contains(uses, t.Use) || t.Device != rq.bearer(t.Use) {
-		return nil, entity.Errorf(entity.Invalid, "this was not given to this device, or not for this purpose; begin again")
+		return nil, errChallengeInvalid
 	}
-	if left := time.Unix(t.Until, 0).Sub(rq.Node.Now()); left <= 0 || left > ticketTTLs[t.Use] { // Then the clock was ahead.
-		return nil, entity.Errorf(entity.Expired, "this has taken too long; begin again")
+	if left := time.Unix(t.Until, 0).Sub(rq.Node.Now()); left <= 0 || left > ticketTTLs[t.Use] { // Too much time left means that the clock was ahead.
+		return nil, errChallengeExpired
 	}
 	return t, nil
 }
 
-// challenge returns what a new challenge will prove.
+// challenge returns the proof that a new challenge for c will yield, with a random ID.
 func challenge(c *pb.Credential) *pb.VerifiedProof {
 	var id [8]byte
-	_, _ = rand.Read(id[:]) // It never fails.
+	_, _ = rand.Read(id[:]) // rand.Read never fails.
 	return &pb.VerifiedProof{Credential: c, Id: binary.BigEndian.Uint64(id[:])}
 }

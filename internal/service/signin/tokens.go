@@ -15,12 +15,14 @@ import (
 )
 
 var accessTTL = policy.NewDuration("access_token_ttl", 15*time.Minute, policy.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
-	About: "is how long the token of somebody who has signed in here is valid. Then their device gets the next one by itself. 15 min: so long a stolen one works, if nobody signs its device out."})
+	About: "is the lifetime of the access tokens that the built-in sign-in issues. Devices refresh them automatically. A stolen token " +
+		"works for this long, unless its device is signed out."})
 
-// cookieTTL is the longest that browsers keep a cookie. Each refresh begins it again.
+// cookieTTL is the maximum cookie lifetime that browsers allow. Each refresh renews it.
 const cookieTTL = 400 * 24 * time.Hour
 
-// tokens returns a refresh token and an access token.
+// tokens issues an access token and a refresh token. If cookie is set, the refresh token is returned only
+// as a cookie.
 func (rq *request) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.Tokens, error) {
 	life := min(accessTTL.Of(rq.Policy), entity.TokenMaxTTL.Of(rq.Policy))
 	access, err := rq.mint(refresh.UserId, refresh.Device, time.UnixMilli(issuedAt).Unix(), life)
@@ -35,8 +37,8 @@ func (rq *request) mint(userID, device string, issuedAt int64, life time.Duratio
 	return auth.MintAccess(rq.Key, auth.Claims{User: userID, Tenant: rq.Name, Device: device, Audience: rq.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
 }
 
-// cookie returns the only kind of cookie that Kith sets. Each user has their own, because the tabs of a
-// browser may be different people.
+// cookie returns a refresh token cookie. Each user has a separate one, because browser tabs may be signed
+// in to different accounts.
 func (rq *request) cookie(userID, value string, life time.Duration) *http.Cookie {
 	return &http.Cookie{
 		Name: fmt.Sprintf("kith_%x", entity.UserNumber(rq.Number, userID)), Value: value, Path: "/v1/SignIn.Refresh", MaxAge: int(life / time.Second),
@@ -46,15 +48,15 @@ func (rq *request) cookie(userID, value string, life time.Duration) *http.Cookie
 
 func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) {
 	if req.RequestId == "" {
-		return nil, entity.Errorf(entity.Invalid, "a refresh needs a new request_id, so that it can be repeated")
+		return nil, entity.ErrFieldRequired.With("request_id")
 	}
 	text, inCookie := req.RefreshToken, req.RefreshToken == ""
 	if inCookie {
 		text = rq.Cookie(rq.cookie(req.UserId, "", 0).Name)
 	}
 	t := rq.tickets.open(text)
-	if t.GetUse() != pb.Ticket_REFRESH || inCookie && (t.Device != rq.device || t.UserId != req.UserId) { // Another page may have made the browser send it.
-		return nil, entity.Errorf(entity.Unauthorized, "there is no valid refresh token; sign in again")
+	if t.GetUse() != pb.Ticket_REFRESH || inCookie && (t.Device != rq.device || t.UserId != req.UserId) { // A mismatched cookie may be a cross-site request.
+		return nil, errRefreshTokenInvalid
 	}
 	if err := rq.spend(rq.refreshBudget(t)); err != nil {
 		return nil, err
@@ -65,7 +67,7 @@ func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) 
 		Login: t.Proves.Id, Rotations: t.Rotations, Request: binary.BigEndian.Uint64(rq.tickets.mac("request", []byte(req.RequestId))), Elsewhere: t.Device != rq.device,
 	})
 	if err == nil && rotated.IssuedAt == 0 {
-		err = entity.Errorf(entity.Unauthorized, "somebody else has this refresh token, too, so its device was signed out; sign in again")
+		err = errRefreshTokenReused
 	}
 	if err != nil {
 		if inCookie && entity.Public(err).Code == entity.Unauthorized {
@@ -83,11 +85,11 @@ func (rq *request) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, e
 	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessTTL.Of(rq.Policy)))
 	switch {
 	case !entity.ValidUserID(req.UserId):
-		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
+		return nil, entity.ErrInvalidUserID.With("user_id")
 	case !entity.ValidDevice(req.DeviceId):
-		return nil, entity.Errorf(entity.Invalid, "device_id: %s", entity.DeviceRule)
+		return nil, entity.ErrInvalidDeviceID
 	case life > most:
-		return nil, entity.Errorf(entity.TooLarge, "a token is valid for at most %.0f seconds", most.Seconds())
+		return nil, errExpiresInTooLarge.With(int(most.Seconds()))
 	}
 	if _, err := call[*pb.ActAsUserResponse](rq, entity.KeyCaller(rq.Number, rq.Caller.Key(), req.UserId), &pb.ActAsUserRequest{Method: "Users.Token"}); err != nil {
 		return nil, err

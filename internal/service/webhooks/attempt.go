@@ -20,25 +20,24 @@ import (
 )
 
 const (
-	// These methods return an event as it is to be sent.
+	// These methods read an event for delivery.
 	showMethod        = "Webhooks.Show"
 	showAccountMethod = "Webhooks.ShowAccount"
 	showReportMethod  = "Webhooks.ShowReport"
 
-	// attemptTimeout bounds an attempt, from reading the event to the end of the
-	// response. 10 s: an endpoint that needs longer should respond first and process
-	// the event afterwards.
+	// attemptTimeout limits a delivery attempt, from reading the event to the end of the response. An
+	// endpoint that needs longer should respond first and process the event asynchronously.
 	attemptTimeout = 10 * time.Second
 )
 
-// An endpoint is the webhook of one tenant. It never changes.
+// An endpoint is one tenant's webhook. It is immutable.
 type endpoint struct {
 	hook      outbound.Webhook
-	tenant    string // its name
+	tenant    string // the tenant's name
 	url       string
 	agent     string
 	transport *http.Transport
-	now       func() time.Time // for signatures
+	now       func() time.Time // the clock for signature timestamps
 }
 
 // attempt tries once to deliver an event.
@@ -92,8 +91,8 @@ func (w *Worker) read(ctx context.Context, event entity.JournalEntry) (*pb.ShowW
 	return shown, nil
 }
 
-// messageID identifies a delivery. It is the same in each attempt. It contains the
-// time, because after a restore another event may get the same seq.
+// messageID returns a delivery's ID, which is stable across retries. It includes the event's time, because
+// a seq can be reused after a restore.
 func messageID(of uint64, e *pb.Event) string {
 	return fmt.Sprintf("msg_%d_%d_%s", of, e.Seq, strconv.FormatInt(e.At, 36))
 }
@@ -101,17 +100,17 @@ func messageID(of uint64, e *pb.Event) string {
 // message is the body of a delivery.
 type message struct {
 	Type      string      `json:"type"`
-	Timestamp time.Time   `json:"timestamp"` // of the event
+	Timestamp time.Time   `json:"timestamp"` // when the event happened
 	Data      messageData `json:"data"`
 }
 
 type messageData struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id,omitempty"`
-	UserID         string          `json:"user_id,omitempty"` // instead, for an event of an account
+	UserID         string          `json:"user_id,omitempty"` // replaces ConversationID for account events
 	HiddenFrom     []string        `json:"hidden_from,omitempty"`
 	In             *messageContext `json:"in,omitempty"`
-	Event          json.RawMessage `json:"event"` // as clients receive it
+	Event          json.RawMessage `json:"event"` // in the same format that clients receive
 }
 
 // messageContext describes where a message is posted and who can read it.
@@ -149,11 +148,11 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 	return body, nil
 }
 
-// post sends a body once. The answer's body is written to answer.
+// post signs and sends one request, and copies the response body to answer.
 func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (how outcome, status int, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return unreadable, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
+		return unreadable, 0, errors.New("invalid webhook URL") // The original error would contain the URL.
 	}
 	if err := e.hook.Sign(req.Header, id, e.now(), body); err != nil {
 		return unreadable, 0, err
@@ -165,24 +164,24 @@ func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.W
 		label, err := outbound.Classify(err)
 		return outcome(label), 0, err
 	}
-	// The status alone decides. If the body ends early or late, or if Close fails, only
-	// the connection is lost.
+	// Only the status determines the outcome. An error while reading or closing the body just prevents
+	// reuse of the connection.
 	_, _ = io.CopyN(answer, resp.Body, outbound.MaxResponseBytes)
 	_ = resp.Body.Close()
 	how, err = classifyStatus(resp.StatusCode)
 	return how, resp.StatusCode, err
 }
 
-// classifyStatus returns the outcome for a status.
+// classifyStatus returns the outcome for an HTTP status, and an error unless it is 2xx.
 func classifyStatus(status int) (outcome, error) {
-	err := fmt.Errorf("the endpoint answered %d", status)
+	err := fmt.Errorf("the endpoint returned %d", status)
 	switch {
 	case status >= 200 && status <= 299:
 		return delivered, nil
 	case status >= 300 && status <= 399:
-		return redirected, fmt.Errorf("%w, a redirect, which is not followed", err)
+		return redirected, fmt.Errorf("%w; redirects are not followed", err)
 	case status == http.StatusGone:
-		return gone, fmt.Errorf("%w, which says that it wants no more events", err)
+		return gone, fmt.Errorf("%w, so it no longer accepts events", err)
 	case status >= 400 && status <= 499:
 		return refused, err
 	default:
@@ -190,8 +189,8 @@ func classifyStatus(status int) (outcome, error) {
 	}
 }
 
-// Post signs a body and sends it to a webhook once, at once. It is for what must not be stored, and is
-// useless later.
+// Post signs body, sends it to a webhook immediately and returns the response body. It neither queues nor
+// retries, so it suits short-lived secrets such as verification codes.
 func (w *Worker) Post(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error) {
 	var answer bytes.Buffer
 	e, err := w.endpoint("", hook)

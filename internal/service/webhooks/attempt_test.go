@@ -311,7 +311,7 @@ func TestAttempt_RetriesUnreadableEvent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(1, "hello")
-	fx.fails = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
+	fx.fails = &entity.Error{Code: entity.Overloaded, Msg: "too many queries wait; try again"}
 	if err := fx.perform(1, 1); err == nil || fx.counted("acme", unreadable) != 1 {
 		t.Errorf("error = %v, want that it could not be read", err)
 	}

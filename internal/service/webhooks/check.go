@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	// checkTimeout bounds a check. The sender of the message waits for it. It is shorter than
-	// the time that the host waits for answers, so that Webhook.Check decides what happens if
-	// the endpoint does not answer.
+	// checkTimeout limits how long a sender waits for a message check. It is shorter than the host's
+	// timeout for asks, so that the Webhook.Check setting decides what happens when the endpoint does not
+	// respond.
 	checkTimeout = time.Second
-	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
-	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
+	// maxChecks limits concurrent checks, each of which uses a goroutine and a connection. At 50 ms per
+	// check, it allows 5,000 messages per second.
 	maxChecks = 256
-	// The endpoint has one check of a person at a time, so that they cannot make it late. Further ones wait for checkQueueTimeout,
-	// and only maxSenderChecksBusy while half of all are in use.
+	// A sender's checks run one at a time, so that one user cannot overload the endpoint. Queued checks
+	// wait up to checkQueueTimeout. When half of maxChecks is in use, each sender is limited to
+	// maxSenderChecksBusy checks.
 	maxSenderChecksBusy = 4
 	checkQueueTimeout   = 500 * time.Millisecond
-	// maxReasonLength bounds the length of the reason that the sender of a refused message sees,
-	// in characters.
+	// maxReasonLength limits the rejection reason shown to the sender, in characters.
 	maxReasonLength = 200
 )
 
-// sender is somebody whose messages are checked.
+// sender identifies a user whose messages are checked.
 type sender struct {
 	tenant entity.Tenant
 	user   string
@@ -44,13 +44,11 @@ type sender struct {
 // senderChecks tracks one sender's checks in progress.
 type senderChecks struct {
 	checks int
-	turn   chan struct{} // full while the endpoint has one
+	turn   chan struct{} // a semaphore, held while a check is in flight
 }
 
-var errUnchecked = entity.Errorf(entity.Overloaded, "the webhook of the tenant does not answer")
-
-// Answer lets the webhook of a tenant decide whether a message may be sent. It returns at
-// once, and calls done when the check is over.
+// Answer asks a tenant's webhook whether a message may be sent. It returns immediately, and calls done
+// when the check completes.
 func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,14 +59,14 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	}
 	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
 		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
-		go done() // It ends when done returns.
+		go done() // The goroutine exits when done returns.
 		return
 	}
 	w.checks++
 	theirs.checks++
 	w.senders[from] = theirs
 	tq := w.queue(q.To.Tenant)
-	w.group.Go(func() { // It ends within checkQueueTimeout and checkTimeout.
+	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout.
 		var resp *pb.CheckMessageResponse
 		err := w.group.Try(func() (err error) {
 			resp, err = w.checkInTurn(tq, q, theirs)
@@ -81,7 +79,7 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		}
 		w.mu.Unlock()
 		if err != nil {
-			q.Answer(nil, errUnchecked)
+			q.Answer(nil, errWebhookUnavailable)
 		} else {
 			q.Answer(resp, nil)
 		}
@@ -89,7 +87,8 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	})
 }
 
-// checkInTurn waits for the sender's turn. A server key needs none: the endpoint is its own.
+// checkInTurn runs a check after the sender's earlier checks finish. Server keys skip the queue, because
+// they belong to the endpoint's owner.
 func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, theirs *senderChecks) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
 		select {
@@ -102,8 +101,9 @@ func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, theirs *send
 	return w.check(tq, q)
 }
 
-// failsAgain reports whether a check has failed for the same sender as the one before, which may be their doing, or while the
-// endpoint counts as down already. Such a one is only counted.
+// failsAgain reports whether the circuit breaker should ignore a timeout or connection failure. That is
+// the case if the breaker is already open, or if the previous failure had the same sender, who may be
+// provoking it. Ignored failures still appear in the metrics.
 func (w *Worker) failsAgain(tq *tenantQueue, user string, how outcome) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -114,7 +114,7 @@ func (w *Worker) failsAgain(tq *tenantQueue, user string, how outcome) bool {
 	return again
 }
 
-// check makes one attempt, or none while the endpoint counts as down.
+// check makes one attempt, or fails immediately if the circuit breaker is open.
 func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageResponse, error) {
 	endpoint, err := w.availableEndpoint(tq, &tq.checks, entity.Ref{})
 	switch {
@@ -135,8 +135,8 @@ func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageR
 	return resp, nil
 }
 
-// check posts a message that is not sent yet, and reads the verdict. A refusal by a status is also
-// an error, which the operator sees.
+// check posts a pending message to the endpoint and returns its verdict. If an HTTP status rejects the
+// message, it also returns an error for the operator.
 func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
 	req, ok := q.Req.(*pb.CheckMessageRequest)
 	if !ok {
@@ -157,7 +157,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	var answer bytes.Buffer
 	id := fmt.Sprintf("chk_%d_%s", req.ConversationId, strconv.FormatInt(now.UnixNano(), 36))
 	how, status, err := e.post(ctx, id, body, &answer)
-	switch status { // A sender can provoke these, for example from a firewall, and must not pass unchecked by that.
+	switch status { // Treat these as rejections, or a sender could bypass the check by triggering a firewall rule.
 	case http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return &pb.CheckMessageResponse{Refused: true}, how, err
 	}
@@ -182,21 +182,22 @@ type checkData struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id"`
 	UserID         string          `json:"user_id"`
-	Seq            uint64          `json:"seq,omitempty"` // of the message that is edited
+	Seq            uint64          `json:"seq,omitempty"` // set when an existing message is edited
 	In             *messageContext `json:"in,omitempty"`
 	Content        json.RawMessage `json:"content"`
 }
 
-// parseVerdict reads an answer: empty, or {"refused": true, "reason": "a sentence for the sender"}.
+// parseVerdict parses a check response, such as {"refused": true, "reason": "text for the sender"}. An
+// empty body accepts the message.
 func parseVerdict(answer []byte) (*pb.CheckMessageResponse, error) {
 	var said struct {
 		Refused bool   `json:"refused"`
 		Reason  string `json:"reason"`
 	}
-	var fields map[string]any // With only other ones, the endpoint may mean a refusal.
+	var fields map[string]any // An object without "refused" may be a misspelled rejection.
 	err := errors.Join(json.Unmarshal(answer, &said), json.Unmarshal(answer, &fields))
 	if len(bytes.TrimSpace(answer)) > 0 && err != nil || len(fields) > 0 && fields["refused"] == nil && !said.Refused {
-		return nil, errors.New("the endpoint's answer to a check is not a JSON object with refused and reason")
+		return nil, errors.New("the endpoint's check response is not a JSON object with refused and reason")
 	}
 	reason := strings.ToValidUTF8(said.Reason, "�")
 	if utf8.RuneCountInString(reason) > maxReasonLength {

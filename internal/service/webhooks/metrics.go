@@ -8,10 +8,10 @@ import (
 	"kith/internal/outbound"
 )
 
-// An outcome is how an attempt ended. It is a label of the metrics.
+// An outcome is the result of an attempt, used as a metric label.
 type outcome string
 
-// The first three outcomes complete a task. After the others it is retried.
+// The first three outcomes complete a task. All others cause a retry.
 const (
 	delivered    outcome = "delivered"    // 2xx
 	vanished     outcome = "vanished"     // the log no longer has the event
@@ -27,15 +27,14 @@ const (
 	unreachable outcome = outbound.Unreachable
 	unreadable  outcome = "unread"      // the event could not be read from the log
 	interrupted outcome = "interrupted" // the server was shutting down
-	circuitOpen outcome = "held"        // not tried, because the endpoint has failed too often
-	queueFull   outcome = "crowded"     // too many tasks of the tenant were waiting
+	circuitOpen outcome = "held"        // skipped, because the circuit breaker is open
+	queueFull   outcome = "crowded"     // the tenant's queue was full
 )
 
-// latencyBuckets are the bucket limits of the histogram: from a host in the same network to
-// attemptTimeout.
+// latencyBuckets range from local network latency up to attemptTimeout, in seconds.
 var latencyBuckets = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
 
-// metrics are the metrics of a Worker. The number of tenants is bounded by the
+// metrics holds a Worker's metrics. The tenant label has low cardinality, because tenants come from the
 // configuration.
 type metrics struct {
 	attempts *prometheus.CounterVec
@@ -47,16 +46,16 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_webhook_attempts_total", Help: "Attempts to deliver an event to a tenant's webhook, by how they ended.",
+			Name: "kith_webhook_attempts_total", Help: "Webhook delivery and check attempts, by outcome.",
 		}, []string{"tenant", "outcome"}),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_webhook_attempt_seconds", Buckets: latencyBuckets, Help: "How long an attempt took.",
+			Name: "kith_webhook_attempt_seconds", Buckets: latencyBuckets, Help: "Duration of webhook delivery attempts.",
 		}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_webhook_in_flight", Help: "Attempts in progress.",
+			Name: "kith_webhook_in_flight", Help: "Webhook delivery attempts in progress.",
 		}),
 		waiting: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_webhook_waiting", Help: "Tasks that are queued for an attempt; those that wait for a later retry are not counted.",
+			Name: "kith_webhook_waiting", Help: "Queued webhook deliveries, excluding those waiting for a retry.",
 		}),
 	}
 	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.inFlight), r.Register(m.waiting))

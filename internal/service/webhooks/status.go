@@ -9,29 +9,30 @@ import (
 	"kith/actors/entity"
 )
 
-// maxRecentAttempts bounds the attempts of a tenant that an operator can see. 50 fill two screens.
+// maxRecentAttempts limits the attempts per tenant that are kept for the operator's console.
 const maxRecentAttempts = 50
 
-// A Status says how the webhook of a tenant is.
+// A Status describes the health of a tenant's webhook.
 type Status struct {
-	Host     string    `json:"host"`            // the rest of the address may be a secret
-	Failures int       `json:"failures"`        // in a row, of deliveries and checks
-	Error    string    `json:"error,omitempty"` // of the last one
-	Attempts []Attempt `json:"attempts"`        // the latest first
+	Host     string    `json:"host"`            // only the host, because the full URL may contain a secret
+	Failures int       `json:"failures"`        // consecutive failed deliveries and checks
+	Error    string    `json:"error,omitempty"` // the most recent failure
+	Attempts []Attempt `json:"attempts"`        // newest first
 }
 
-// An Attempt says what an endpoint has answered. It has no body, because that may repeat a message.
+// An Attempt is the result of one delivery attempt. It omits the response body, which may echo message
+// content.
 type Attempt struct {
 	At             time.Time `json:"at"`
 	Type           string    `json:"type"`
-	ConversationID uint64    `json:"conversation_id"` // 0: the event is of an account
+	ConversationID uint64    `json:"conversation_id"` // zero if the event is not from a conversation
 	Seq            uint64    `json:"seq"`
-	Status         int       `json:"status,omitempty"` // of HTTP; 0: there was no answer
+	Status         int       `json:"status,omitempty"` // the HTTP status, or zero if there was no response
 	Error          string    `json:"error,omitempty"`
 	TookMs         float64   `json:"took_ms"`
 }
 
-// Status returns how the webhook of a tenant is, if it has one.
+// Status returns the health of a tenant's webhook. ok is false if the tenant has no webhook.
 func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -52,7 +53,7 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	return s, true
 }
 
-// Resume ends the pause of an endpoint that counts as down.
+// Resume ends the circuit breaker's pause, so that the tenant's endpoint can be retried immediately.
 func (w *Worker) Resume(t entity.Tenant) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

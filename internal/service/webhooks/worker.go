@@ -19,61 +19,59 @@ import (
 )
 
 const (
-	// maxInFlight bounds the concurrent attempts of all tenants. 256: each takes a
-	// goroutine and a connection. A tenant whose endpoint is down is soon limited to
-	// one attempt, so it takes 256 such tenants to delay the others.
+	// maxInFlight limits concurrent attempts across all tenants. Each uses a goroutine and a connection. A
+	// failing endpoint is soon limited to one attempt, so it takes 256 failing tenants to delay healthy
+	// ones.
 	maxInFlight = 256
-	// maxInFlightPerTenant bounds the concurrent attempts of one tenant. 16: an
-	// endpoint that responds in 100 ms receives 160 events a second.
+	// maxInFlightPerTenant limits one tenant's concurrent attempts. At 100 ms per response, it allows 160
+	// events per second.
 	maxInFlightPerTenant = 16
-	// maxWaiting bounds the tasks of one tenant that wait here. Further tasks go back
-	// to the host, which retries them later. 10,000: each takes about 100 bytes.
+	// maxWaiting limits one tenant's queued tasks, which take about 100 bytes each. Further tasks fail,
+	// and the host retries them later.
 	maxWaiting = 10_000
-	// breakerThreshold is the number of consecutive failures after which an endpoint counts as down.
-	// Its tasks then fail without an attempt: otherwise a thousand conversations would try it
-	// a hundred times a second. 20: a restart of the endpoint causes fewer. While it still answers,
-	// each event has its first attempt, because somebody may have provoked the errors.
+	// breakerThreshold is the number of consecutive failures that opens the circuit breaker. It is more
+	// than an endpoint's restart causes. While the breaker is open, tasks fail without a request, so that
+	// retries from many conversations do not flood the endpoint. If the endpoint returns error statuses,
+	// each event still gets its first attempt, because one user may have provoked the errors.
 	breakerThreshold = 20
-	// minBreakerPause is the first pause after an endpoint counts as down. After the pause one
-	// attempt is made. If it fails, the pause doubles, up to maxBreakerPause, which is also the
-	// longest time until a recovered endpoint is noticed.
+	// minBreakerPause is how long the circuit breaker first stays open. Each failed probe doubles the
+	// pause up to maxBreakerPause, which is therefore the longest delay in detecting a recovery.
 	minBreakerPause = time.Second
 	maxBreakerPause = 30 * time.Second
-	// stopGrace is how long attempts in progress may continue when the server shuts
-	// down. 1 s: most responses arrive in that time. An interrupted event may be
-	// delivered twice.
+	// stopGrace is how long in-flight attempts may continue during shutdown. It is enough for most
+	// responses. An interrupted event may be delivered twice.
 	stopGrace = time.Second
 
-	// MaxConnections is the maximum number of connections that a Worker has open, each with a
-	// file descriptor: those in use, and the idle ones of both transports.
+	// MaxConnections is the maximum number of open connections of a Worker, including the idle connections
+	// of both transports.
 	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
 )
 
-// ConsumerName is the name under which a Worker follows the journal.
+// ConsumerName is the Worker's name as a journal consumer.
 const ConsumerName = "webhooks"
 
 // Config is the configuration of a Worker.
 type Config struct {
 	Registry *entity.Registry
 	Webhooks map[string]outbound.Webhook // by tenant name; validated
-	Version  string                      // of the server, for the User-Agent header
+	Version  string                      // the server's version, for the User-Agent header
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
-	SignedAt func() time.Time // the time in signatures; nil: the machine's
+	SignedAt func() time.Time // the clock for signature timestamps; defaults to time.Now
 }
 
-// A Worker makes one attempt at each event that it is given. Events wait until Serve is
-// called; then tenants take turns.
+// A Worker makes one delivery attempt for each event passed to Handle. It queues events until Serve is
+// called, and then serves tenants round robin.
 type Worker struct {
 	config       Config
-	show         *entity.Method // reads an event
-	showAccount  *entity.Method // reads one of a user
-	showReport   *entity.Method // reads one of a tenant
+	show         *entity.Method // reads a conversation event
+	showAccount  *entity.Method // reads an account event
+	showReport   *entity.Method // reads a tenant event
 	publicOnly   *http.Transport
 	unrestricted *http.Transport // may also connect to addresses that are not public
 	metrics      *metrics
 
-	// These are the constants of the same names and time.Now, except in tests.
+	// Tests override these fields. They default to the corresponding constants and time.Now.
 	attemptTimeout, checkTimeout       time.Duration
 	now                                func() time.Time
 	maxInFlight, perTenant, maxWaiting int
@@ -86,34 +84,34 @@ type Worker struct {
 	endpoints map[string]*endpoint
 	node      invoke.Node // nil before Serve
 	stopped   bool
-	deferred  bool // events wait; messages are checked
+	deferred  bool // deliveries are paused, but message checks still run
 	queues    map[entity.Tenant]*tenantQueue
-	runnable  []*tenantQueue // queues that may start an attempt; the next one comes first
+	runnable  []*tenantQueue // queues that may start an attempt, in round-robin order
 	inFlight  int
-	checks    int // in progress
+	checks    int // the number of checks in progress
 	senders   map[sender]*senderChecks
 }
 
 // tenantQueue holds one tenant's pending deliveries and the health of its endpoint. Worker.mu
 // guards it.
 type tenantQueue struct {
-	endpoint       *endpoint // nil: the tenant has no webhook
+	endpoint       *endpoint // nil if the tenant has no webhook
 	waiting        []task
 	inFlight       int
 	listed         bool      // set while the queue is in Worker.runnable
-	dropping       bool      // the log says that events are dropped
-	events, checks health    // apart, because an endpoint may refuse events and still check messages
-	checked        string    // the user whose check has ended last
-	attempts       []Attempt // the latest ones, the oldest first
+	dropping       bool      // whether the warning about dropped events was logged
+	events, checks health    // separate, because an endpoint may reject events but still check messages
+	checked        string    // the sender of the most recently completed check
+	attempts       []Attempt // recent attempts, oldest first
 }
 
-// A health says how an endpoint has answered one kind of request.
+// health is an endpoint's circuit breaker state for either deliveries or checks.
 type health struct {
 	failures    int       // consecutive; 0 after a success
 	pausedUntil time.Time // no attempts are made before this time
-	last        error     // of the last failure
-	answers     bool      // the last failure was a status for an event
-	// failed has the entities whose last attempt has failed, at most maxWaiting. It is nil for checks.
+	last        error     // the most recent failure
+	answers     bool      // whether the last failed delivery received an HTTP response
+	// failed contains up to maxWaiting entities whose last attempt failed. It is nil for checks.
 	failed map[entity.Ref]bool
 }
 
@@ -124,7 +122,7 @@ type task struct {
 }
 
 var (
-	errQueueFull = errors.New("too many deliveries of this tenant are waiting")
+	errQueueFull = errors.New("the tenant's delivery queue is full")
 	errStopping  = errors.New("the server is shutting down")
 )
 
@@ -140,9 +138,9 @@ func New(cfg Config) (*Worker, error) {
 		endpoints: map[string]*endpoint{}, queues: map[entity.Tenant]*tenantQueue{}, senders: map[sender]*senderChecks{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
-		return nil, fmt.Errorf("no feature has the method %s", showMethod)
+		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
-	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // The same feature has them.
+	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // Registered by the same feature as showMethod.
 	for name, hook := range cfg.Webhooks {
 		if !hook.Set() {
 			continue
@@ -159,7 +157,7 @@ func New(cfg Config) (*Worker, error) {
 	return w, err
 }
 
-// endpoint returns the endpoint for a webhook.
+// endpoint validates hook and creates its endpoint.
 func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, error) {
 	if err := hook.Validate(); err != nil {
 		return nil, err
@@ -171,9 +169,8 @@ func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, erro
 	return e, nil
 }
 
-// Change adds, replaces or removes the webhook of a tenant, from the next attempt on. Failures
-// of the old endpoint do not count for the new one. A new webhook gets the events that happen from
-// now on. Call it after Serve.
+// Change adds, replaces or removes a tenant's webhook, and resets its circuit breaker. It takes effect
+// with the next attempt. A newly added webhook receives only future events. Call it after Serve.
 func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err error) {
 	var e *endpoint
 	if hook.Set() {
@@ -193,7 +190,7 @@ func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err
 	return true, w.assign(tenant, e)
 }
 
-// assign gives the queue of a tenant its endpoint. w.mu is held.
+// assign sets a tenant's endpoint and resets its health. The caller must hold w.mu.
 func (w *Worker) assign(tenant string, e *endpoint) error {
 	number, ok := w.node.Tenant(tenant)
 	if !ok {
@@ -209,13 +206,13 @@ func (w *Worker) assign(tenant string, e *endpoint) error {
 	return nil
 }
 
-// Wants reports whether a tenant has a webhook. Before Serve it is not known which one has.
+// Wants reports whether a tenant has a webhook. Before Serve, it returns true for every tenant.
 func (w *Worker) Wants(t entity.Tenant) bool {
 	wanted := w.wanted.Load()
 	return wanted == nil || (*wanted)[t]
 }
 
-// Serve starts the attempts, first at the events that are already waiting. Call it once.
+// Serve starts delivering events, including those already queued. Call it once.
 func (w *Worker) Serve(node invoke.Node) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -230,7 +227,7 @@ func (w *Worker) Serve(node invoke.Node) error {
 	return nil
 }
 
-// Defer makes events wait until deliver is called. Messages are still checked.
+// Defer pauses event delivery until deliver is called. Message checks continue.
 func (w *Worker) Defer() (deliver func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -243,15 +240,15 @@ func (w *Worker) Defer() (deliver func()) {
 	}
 }
 
-// Handle queues one attempt to deliver an event and returns at once. done is called on another
-// goroutine, with nil if the event is delivered or is not wanted any more.
+// Handle queues one delivery attempt and returns immediately. It calls done on another goroutine, with nil
+// if the event was delivered or no longer needs to be.
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	tq := w.queue(e.Ref.Tenant)
 	switch {
 	case w.stopped:
-		go done(errStopping) // It ends when done returns.
+		go done(errStopping) // The goroutine exits when done returns.
 	case len(tq.waiting) >= w.maxWaiting:
 		w.count(tq, queueFull)
 		go done(errQueueFull)
@@ -263,9 +260,8 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	}
 }
 
-// Stop starts no more attempts. Those in progress have stopGrace to finish, or until
-// ctx ends; then they are interrupted. done of every task is called before Stop
-// returns.
+// Stop shuts down the Worker. In-flight attempts are interrupted after stopGrace, or when ctx ends. Every
+// task's done function is called before Stop returns.
 func (w *Worker) Stop(ctx context.Context) {
 	w.mu.Lock()
 	w.stopped = true
@@ -276,7 +272,7 @@ func (w *Worker) Stop(ctx context.Context) {
 	w.unrestricted.CloseIdleConnections()
 }
 
-// Yield fails the attempts that have not begun, because another node leads now and makes them.
+// Yield fails all queued tasks. Call it when another node becomes the leader and takes over delivery.
 func (w *Worker) Yield() {
 	w.mu.Lock()
 	var left []task
@@ -291,7 +287,7 @@ func (w *Worker) Yield() {
 	}
 }
 
-// queue returns the queue of a tenant. w.mu is held.
+// queue returns a tenant's queue, creating it if needed. The caller must hold w.mu.
 func (w *Worker) queue(t entity.Tenant) *tenantQueue {
 	if w.queues[t] == nil {
 		w.queues[t] = &tenantQueue{}
@@ -314,7 +310,8 @@ func (w *Worker) ready(tq *tenantQueue) bool {
 	return len(tq.waiting) > 0 && tq.inFlight < max(1, w.perTenant-tq.events.failures)
 }
 
-// dispatch starts attempts up to the limit. Tenants take turns. w.mu is held.
+// dispatch starts attempts round robin across tenants, up to the concurrency limit. The caller must hold
+// w.mu.
 func (w *Worker) dispatch() {
 	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.runnable) > 0 {
 		tq := w.runnable[0]
@@ -323,14 +320,14 @@ func (w *Worker) dispatch() {
 			continue // Since it was listed, the endpoint has failed or another attempt has started.
 		}
 		t := tq.waiting[0]
-		tq.waiting[0] = task{} // The array behind the slice stays alive; this releases the task.
+		tq.waiting[0] = task{} // Let the task be garbage collected.
 		tq.waiting = tq.waiting[1:]
 		tq.inFlight++
 		w.inFlight++
 		w.metrics.waiting.Dec()
 		w.metrics.inFlight.Inc()
 		w.markRunnable(tq)
-		w.group.Go(func() { w.perform(tq, t) }) // It ends within attemptTimeout.
+		w.group.Go(func() { w.perform(tq, t) }) // Exits within attemptTimeout.
 	}
 }
 
@@ -340,7 +337,7 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 	how := circuitOpen
 	if err == nil {
 		begun := time.Now()
-		how = unreadable // It stays so after a panic.
+		how = unreadable // The outcome if attempt panics.
 		err = w.group.Try(func() (err error) {
 			how, err = w.attempt(endpoint, t.event)
 			return err
@@ -351,8 +348,8 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 	t.done(err)
 }
 
-// availableEndpoint returns the endpoint of a queue, or an error if no attempt for an entity is made there at
-// the moment.
+// availableEndpoint returns a queue's endpoint, or the last error if the circuit breaker blocks attempts
+// for the given entity.
 func (w *Worker) availableEndpoint(tq *tenantQueue, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -377,8 +374,8 @@ func (w *Worker) finishAttempt(tq *tenantQueue, of entity.Ref, how outcome, err 
 	report()
 }
 
-// note records whether the last attempt for an entity has failed. Events that the host has given up are
-// never reported, so it forgets all when there are too many; each then gets one more attempt.
+// note records whether an entity's last attempt failed. The host does not report abandoned events, so the
+// set is cleared when it is full. Each entity then gets one extra attempt.
 func (h *health) note(of entity.Ref, failed bool, most int) {
 	if !failed {
 		delete(h.failed, of)
@@ -390,8 +387,8 @@ func (h *health) note(of entity.Ref, failed bool, most int) {
 	h.failed[of] = true
 }
 
-// updateHealth updates the state of an endpoint after an outcome. It returns a function that logs the
-// change, which is to be called without w.mu.
+// updateHealth applies an outcome to the circuit breaker. It returns a function that logs any state
+// change; call it without holding w.mu.
 func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error) (report func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -400,12 +397,13 @@ func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error
 	switch how {
 	case delivered:
 		h.failures, h.pausedUntil = 0, time.Time{}
-	case vanished, unconfigured, unreadable, interrupted, circuitOpen: // These say nothing about the endpoint.
+	case vanished, unconfigured, unreadable, interrupted, circuitOpen: // These outcomes do not reflect the endpoint's health.
 	default:
 		h.failures++
 		h.last = err
 		h.answers = h == &tq.events && (how == redirected || how == refused || how == gone || how == serverError)
-		// A sender may be able to provoke an error, and must not switch off the checks with it.
+		// Error responses to checks never open the breaker, or a sender could provoke them to disable
+		// checking.
 		down := h == &tq.events || how == timedOut || how == unreachable
 		if more := h.failures - breakerThreshold; more >= 0 && down {
 			h.pausedUntil = w.now().Add(min(minBreakerPause<<min(more, 16), maxBreakerPause))
@@ -417,13 +415,13 @@ func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error
 	return func() {
 		switch {
 		case how == unreadable:
-			w.config.Log.Error("an event for a webhook could not be read", "error", err)
+			w.config.Log.Error("failed to read webhook event", "error", err)
 		case drops:
-			w.config.Log.Warn("events that waited for a webhook are dropped, because their tenant has none now")
+			w.config.Log.Warn("dropping queued events: tenant no longer has a webhook")
 		case first:
-			w.config.Log.Warn("the webhook of a tenant fails; deliveries are retried", "tenant", tenant, "error", err)
+			w.config.Log.Warn("webhook is failing; deliveries will be retried", "tenant", tenant, "error", err)
 		case well:
-			w.config.Log.Info("the webhook of a tenant works again", "tenant", tenant, "failures", failures)
+			w.config.Log.Info("webhook recovered", "tenant", tenant, "failures", failures)
 		}
 	}
 }

@@ -150,7 +150,7 @@ func TestWorker_SerializesFailingEndpoint(t *testing.T) {
 		}
 	}
 	log := fx.log.String()
-	if fails, wells := strings.Count(log, "fails"), strings.Count(log, "works again"); fails != 1 || wells != 1 {
+	if fails, wells := strings.Count(log, "is failing"), strings.Count(log, "webhook recovered"); fails != 1 || wells != 1 {
 		t.Errorf("the log says %d times that it fails and %d times that it works again, want once each:\n%s", fails, wells, log)
 	}
 }

@@ -27,7 +27,7 @@ const often = () => 2000;
 const AttemptResult = ({ to: a }: { to: Attempt }) => (
   <>
     <span class={a.error ? 'chip bad' : 'chip good'}>{a.status ?? 'None'}</span>{' '}
-    {a.error?.replace(/^the endpoint answered \d+/, 'not delivered') ?? 'delivered'}
+    {a.error?.replace(/^the endpoint returned \d+/, 'not delivered') ?? 'delivered'}
   </>
 );
 

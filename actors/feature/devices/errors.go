@@ -1,0 +1,15 @@
+package devices
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errTooManyDevices = entity.DefineError(entity.Denied, "too_many_devices",
+		"you are signed in on too many devices of this type (the limit is {limit}); sign out of one first")
+	errDeviceNotFound = entity.DefineError(entity.NotFound, "device_not_found",
+		"that device is not signed in to your account")
+	errTokenIssueTimeRequired = entity.DefineError(entity.Unauthorized, "token_issue_time_required",
+		"this device was signed out; use a new token with an iat claim later than the sign-out")
+	errDeviceRecentlySignedOut = entity.DefineError(entity.Expired, "device_recently_signed_out",
+		"this device was just signed out; reconnect with a new token")
+)

@@ -1,0 +1,9 @@
+package webhooks
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errWebhookUnavailable = entity.DefineError(entity.Overloaded, "webhook_unavailable",
+		"the tenant's webhook is not responding; try again later")
+)
