@@ -30,15 +30,16 @@ const (
 //go:embed *.md facts look
 var embedded embed.FS
 
-// A Server is what the documentation describes.
+// Server describes the running server whose API is documented.
 type Server struct {
 	Registry    *entity.Registry
-	Policies    []*policy.Policy // of all tenants
-	Development bool             // its data is not real, so commands can be tried without a warning
+	Policies    []*policy.Policy // one per tenant
+	Development bool             // lets the "Try it" form run commands without confirmation
 }
 
-// Files returns a function that finds the file at a path: see httpapi.Docs. Nothing is read or made
-// before somebody asks for it.
+// Files returns a lookup function for httpapi.Docs. The function maps a URL path to a file name and a
+// function that renders the file, or returns a nil body if the path is unknown. The site is built on the
+// first request.
 func Files(s Server) func(path string) (name string, body func() []byte) {
 	files := sync.OnceValue(func() map[string]func() []byte { return newSite(s).files() })
 	return func(at string) (string, func() []byte) {
@@ -52,20 +53,19 @@ func Files(s Server) func(path string) (name string, body func() []byte) {
 			return at + ".html", body
 		}
 		if path.Ext(at) == ".html" {
-			return "", nil // A page has one address.
+			return "", nil // Pages are served only at their canonical URL, without ".html".
 		}
 		return at, files()[at]
 	}
 }
 
-// A page is one page of the documentation.
 type page struct {
 	Name, Title, About string
-	text               func() string // Markdown
-	Method             *method       // nil for other pages
+	text               func() string // renders the page as Markdown
+	Method             *method       // set only for a method's reference page
 }
 
-// A chapter has the pages for one kind of reader.
+// A chapter is a titled group of pages in the table of contents.
 type chapter struct {
 	Title string
 	Pages []page
@@ -79,39 +79,48 @@ func (s *site) chapters() []chapter {
 		return page{Name: name, Title: title, About: about, text: func() string { return text }}
 	}
 	return []chapter{
-		{"Building an app", []page{
-			guide("guide", "From an empty folder to a chat on a phone."),
-			guide("community", "A tribe with posts, comments, likes and a meetup, in a small program."),
-			guide("requests", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
-			guide("sync", "How a client misses nothing, however long it was away."),
-			guide("client", "What goes over the socket, for those without an SDK."),
-			guide("backend", "How your own server signs tokens, and calls methods with a server key."),
-			guide("webhooks", "What your own server hears of messages and accounts, and how it checks messages."),
+		{"Tutorials", []page{
+			guide("guide", "Build a chat app from scratch and run it on a phone."),
+			guide("community", "Build a community with posts, comments, likes and an event."),
 		}},
-		{"What Kith does", []page{
-			guide("accounts", "Signing up and in, and what happens when a phone is stolen."),
-			guide("people", "Devices, ages, terms, consents, contacts, a copy of all data, and erasure."),
-			guide("files", "Images, voice, videos and documents: uploading, sending and fetching them."),
-			guide("tribes", "Roles, posts, comments, meetups, albums, the feed and public pages."),
-			guide("rooms", "Many people at one moment, with nothing stored."),
-			guide("nearby", "People and places around, encounters, live locations, and what each lets others know."),
-			guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),
-			guide("search", "Finding messages and people, what one has missed, and reminders."),
-			guide("assistants", "Models that answer in conversations: what they read, how answers stream, and who reviews them."),
-			guide("ai", "Assistants for programs that speak the OpenAI API."),
-			guide("translation", "Messages in another language, and voice as text."),
+		{"How-to guides: apps", []page{
+			guide("requests", "Call the API over WebSocket or HTTP, handle errors, and retry safely."),
+			guide("sync", "Keep a client up to date, and catch up after it has been offline."),
+			guide("backend", "Sign tokens on your backend, and call the API with a server key."),
+			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
+			guide("accounts", "Sign users up and in, and recover stolen accounts."),
+			guide("people", "Manage devices, ages, consents and contacts, and export or delete user data."),
+			guide("files", "Upload, send and download photos, videos, voice messages and documents."),
+			guide("tribes", "Run communities with roles, posts, events, albums and moderation."),
+			guide("rooms", "Host live chats for large audiences without storing messages."),
+			guide("nearby", "Find nearby users and places, detect encounters, and share live locations."),
+			guide("push", "Send push notifications to browsers and phones."),
+			guide("search", "Search messages and users, catch up on unread chats, and set reminders."),
+			guide("assistants", "Add AI assistants to conversations, and control what they can read."),
+			guide("ai", "Call assistants from any OpenAI-compatible client."),
+			guide("translation", "Translate messages and transcribe voice messages."),
 		}},
-		{"Operating", []page{
-			guide("operating", "TLS, settings, monitoring, backups, and every command."),
-			guide("guarantees", "What is promised, and how far each promise goes."),
-			guide("limitations", "Known limits in rare cases."),
-			guide("policy", "The limits and switches of a tenant, with their values in each profile."),
+		{"How-to guides: servers", []page{
+			guide("operating", "Put Kith on the internet, with TLS and email sign-up."),
+			guide("configuration", "Set up tenants, profiles, limits and signing keys."),
+			guide("storage", "Store files on disk or in S3, limit growth, and recover from disk problems."),
+			guide("monitoring", "Use the console, health checks and Prometheus, and review abuse reports."),
+			guide("backups", "Schedule, test and restore backups."),
+			guide("cluster", "Add nodes, upgrade without downtime, and recover from failures."),
 		}},
 		{"Reference", []page{
-			{Name: "events", Title: "Events and signals", About: "Everything that the server says by itself.", text: s.eventsPage},
-			{Name: "types", Title: "Types", About: "The parts of requests, replies and events.", text: s.typesPage},
-			{Name: "limits", Title: "Limits", About: "How much and how long, on this server.", text: s.limitsPage},
-			guide("glossary", "The terms of the API and the code."),
+			{Name: "events", Title: "Events and signals", About: "Every event and signal that the server sends to clients.", text: s.eventsPage},
+			{Name: "errors", Title: "Error reasons", About: "Every error, with its code, reason and parameters.", text: s.errorsPage},
+			{Name: "types", Title: "Types", About: "The types used in requests, replies and events.", text: s.typesPage},
+			{Name: "limits", Title: "Limits", About: "The size, count and time limits in effect on the server.", text: s.limitsPage},
+			guide("client", "The WebSocket protocol, for clients that do not use an SDK."),
+			guide("cli", "Every kith command, with exit codes and required permissions."),
+			guide("policy", "Every tenant policy key, with its default in each profile."),
+			guide("glossary", "The terms used in the API and the code."),
+		}},
+		{"Concepts", []page{
+			guide("guarantees", "What Kith guarantees about durability, ordering, access and deletion."),
+			guide("limitations", "Known limitations and their workarounds."),
 		}},
 	}
 }
@@ -139,7 +148,7 @@ func (s *site) files() map[string]func() []byte {
 	return files
 }
 
-// typesPackage returns a package for npm with the web client's own file of types.
+// typesPackage returns an npm tarball that contains the web client's TypeScript API types.
 func typesPackage() []byte {
 	manifest := fmt.Sprintf(`{"name": "kith-types", "version": "0.%d.0", "license": "Apache-2.0", "type": "module", "types": "index.d.ts"}`, entity.Contract)
 	var b bytes.Buffer
@@ -156,7 +165,8 @@ func typesPackage() []byte {
 
 func read(name string) []byte { return must(embedded.ReadFile(name)) }
 
-// check is for errors that are not possible: all input is embedded, and all output is in memory.
+// check panics if err is not nil. An error here is a bug, because all input is embedded and all output
+// goes to memory.
 func check(err error) {
 	if err != nil {
 		panic(err)

@@ -135,7 +135,7 @@ func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 
 func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 	s := example("dev")
-	says(t, s, "/docs/Todos.Add.md", "Puts something", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
+	says(t, s, "/docs/Todos.Add.md", "Adds a todo", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
 	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "the message cannot be empty")
 	says(t, s, openAPIPath, "/v1/Todos.Add", "ExampleTodosTodoAddedEvent")
 	s.Registry = must(entity.New(feature.All...))
@@ -146,7 +146,7 @@ func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 func TestLimits_ShowOnlyPublicCommonValues(t *testing.T) {
 	says(t, example("baba"), "/docs/limits.md", "`revoke_window_direct` | **2 min**",
 		"!codes_per_day", "!min_age", "!max_contact_lookups", "!silent_refusals", "!`checked`")
-	says(t, example("baba", "kaliu"), "/docs/limits.md", "`revoke_window_direct` | **depends on the app**", "`edit_window` | **2 d**")
+	says(t, example("baba", "kaliu"), "/docs/limits.md", "`revoke_window_direct` | **varies by tenant**", "`edit_window` | **2 d**")
 	says(t, example("kaliu", "easemob"), "/docs/Messages.Send.md", "!4096", "!5120")
 }
 

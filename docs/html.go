@@ -12,7 +12,7 @@ import (
 	source "github.com/yuin/goldmark/text"
 )
 
-// html returns a page for browsers. goldmark leaves out any HTML that is in the Markdown.
+// html renders p as a complete HTML document. goldmark omits any raw HTML in the Markdown.
 func (s *site) html(p page) []byte {
 	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(parser.WithAutoHeadingID()))
 	written := []byte(p.text())
@@ -26,8 +26,9 @@ func (s *site) html(p page) []byte {
 	return whole.Bytes()
 }
 
-// link lets links to Markdown files lead to their pages, and makes links of the names of methods and events.
-// A server does not have Kith's source, so of a link to that only the text is left.
+// link rewrites the links under n for the served site. Links to Markdown files point to the HTML pages,
+// and method and event names link to their reference entries. Links to source files become plain text,
+// because the server does not serve its source.
 func (s *site) link(n ast.Node, written []byte) {
 	switch n := n.(type) {
 	case *ast.Link:
@@ -56,7 +57,7 @@ func (s *site) link(n ast.Node, written []byte) {
 	}
 }
 
-// address returns where a method or an event is described, or "".
+// address returns the URL path that documents the named method or event, or "" if there is none.
 func (s *site) address(name string) string {
 	if m := s.Registry.ByName(name); m != nil && m.IsPublic() {
 		return home + "/" + name

@@ -10,9 +10,9 @@ import (
 	"kith/actors/policy"
 )
 
-// isPublic reports whether everybody may know the value of a key: sizes and times that a client has to
-// respect. All others are left out, so that the pages do not tell how fast to guess codes and phone
-// numbers, which age to claim, or what the server does silently.
+// isPublic reports whether the documentation may show the value of k. Only the sizes and durations that
+// clients must respect are public. Other values could help an attacker, by revealing how fast codes and
+// phone numbers can be guessed, which age to claim, or what the server rejects silently.
 func isPublic(k *policy.Key) bool {
 	if k == nil || k.ServerSet || path.Base(k.Owner) == "signin" || strings.HasSuffix(k.Name, "_lookups") {
 		return false
@@ -41,11 +41,12 @@ func (s *site) limitsPage() string {
 	for _, k := range policy.Keys() {
 		all = append(all, k.Name)
 	}
-	return "# Limits\n\nThese are the values with which this server runs. Limits on signing in and on looking for people are not shown. " +
-		"For them, and for values that differ between the apps on this server, ask its operator: `kith config show` prints all.\n\n" + s.limitsTable(all)
+	return "# Limits\n\nThis page lists the limits configured on this server. It omits limits on sign-in and user lookups, and values that differ between tenants. " +
+		"The operator can print every value with `kith config show`.\n\n" + s.limitsTable(all)
 }
 
-// limitsTable returns a table of the public keys among some, or "".
+// limitsTable returns a Markdown table of the given policy keys, omitting those that are not public. It
+// returns "" if no key is public.
 func (s *site) limitsTable(keys []string) string {
 	var b markdown
 	for _, name := range keys {
@@ -56,7 +57,7 @@ func (s *site) limitsTable(keys []string) string {
 	if b.Len() == 0 {
 		return ""
 	}
-	return "| Limit | Here | Meaning |\n| --- | --- | --- |\n" + b.String()
+	return "| Limit | Value | Description |\n| --- | --- | --- |\n" + b.String()
 }
 
 func formatValue(value any, unit string) string {
@@ -64,7 +65,7 @@ func formatValue(value any, unit string) string {
 	d, isSpan := value.(time.Duration)
 	switch {
 	case value == nil:
-		return "depends on the app"
+		return "varies by tenant"
 	case value == 0:
 		return "0"
 	case !isSpan:
@@ -79,24 +80,4 @@ func formatValue(value any, unit string) string {
 		return fmt.Sprintf("%d min", d/time.Minute)
 	}
 	return fmt.Sprintf("%g s", d.Seconds())
-}
-
-// refusals returns the sentences of a method by their codes, with the limits of this server in them.
-func (s *site) refusals(m *method) map[string][]string {
-	all := map[string][]string{}
-	for _, refusal := range m.Refusals {
-		code, sentence, _ := strings.Cut(refusal, ": ")
-		for _, name := range m.Limits {
-			value := s.value(policy.KeyOf(name))
-			if value == nil || value == 0 { // 0 often means that there is no limit.
-				value = "…"
-			}
-			sentence = strings.ReplaceAll(sentence, "{"+name+"}", fmt.Sprint(value))
-		}
-		if sentence == "…" {
-			sentence = "(other sentences)"
-		}
-		all[code] = append(all[code], sentence)
-	}
-	return all
 }

@@ -14,7 +14,8 @@ type object = map[string]any
 
 const schemaPath = "#/components/schemas/"
 
-// openAPI describes the methods over HTTP. It uses version 3.0, which more generators read than 3.1.
+// openAPI returns the OpenAPI document for the HTTP API. It uses OpenAPI 3.0, which more code generators
+// support than 3.1.
 func (s *site) openAPI() []byte {
 	paths, schemas, tags := object{}, object{"Problem": problemSchema()}, []object{}
 	for name, d := range s.types {
@@ -35,40 +36,41 @@ func (s *site) openAPI() []byte {
 		"info":     object{"title": "Kith", "version": fmt.Sprint(entity.Contract), "description": summary},
 		"security": []object{{"token": []string{}}},
 		"components": object{"schemas": schemas, "securitySchemes": object{
-			"token": object{"type": "http", "scheme": "bearer", "description": "The token of a user, or a server key."},
+			"token": object{"type": "http", "scheme": "bearer", "description": "A user token or a server key."},
 		}},
 	}))
 }
 
 func (s *site) operation(m *method) object {
 	content := func(media, schema string) object { return object{media: object{"schema": ref(schema)}} }
-	// The id is not "MessagesSend": generators add "Response" to it, and would get the name of a schema.
+	// The "call" prefix avoids a name collision: generators append "Response" to the operation ID, and the
+	// result could otherwise match a schema name.
 	op := object{
 		"operationId": "call" + strings.ReplaceAll(m.Name, ".", ""), "tags": []protoreflect.Name{m.rpc.Parent().Name()},
 		"summary": firstSentence(s.comment(m.rpc)), "description": s.comment(m.rpc) + "\n\n" + m.access(),
 		"externalDocs": object{"url": s.address(m.Name)},
 		"requestBody":  object{"required": true, "content": content("application/json", typeName(m.rpc.Input()))},
 		"responses": object{
-			"200":     object{"description": "The reply.", "content": content("application/json", typeName(m.rpc.Output()))},
-			"default": object{"description": "A refusal.", "content": content("application/problem+json", "Problem")},
+			"200":     object{"description": "A successful response.", "content": content("application/json", typeName(m.rpc.Output()))},
+			"default": object{"description": m.errorSummary(), "content": content("application/problem+json", "Problem")},
 		},
 	}
 	if m.Open {
 		op["security"] = []object{}
 	} else if !m.Internal {
-		op["parameters"] = []object{{"name": "Kith-User", "in": "header", "description": "The user as whom a server key acts.", "schema": object{"type": "string"}}}
+		op["parameters"] = []object{{"name": "Kith-User", "in": "header", "description": "With a server key, the ID of the user to act as.", "schema": object{"type": "string"}}}
 	}
 	return op
 }
 
-// download describes the one address that is not a method.
+// download returns the OpenAPI operation for GET /v1/export, which is not an RPC method.
 func (s *site) download() object {
 	return object{
-		"operationId": "downloadExport", "tags": []string{"Accounts"}, "externalDocs": object{"url": s.address("calls")},
-		"summary": "Returns the copy of the caller's data that Accounts.Export has prepared.",
+		"operationId": "downloadExport", "tags": []string{"Accounts"}, "externalDocs": object{"url": s.address("requests")},
+		"summary": "Downloads the caller's data export. Request the export with Accounts.Export first.",
 		"responses": object{
-			"200":     object{"description": "The copy.", "content": object{"application/zip": object{"schema": object{"type": "string", "format": "binary"}}}},
-			"default": object{"description": "A refusal.", "content": object{"application/problem+json": object{"schema": ref("Problem")}}},
+			"200":     object{"description": "The data export, as a ZIP file.", "content": object{"application/zip": object{"schema": object{"type": "string", "format": "binary"}}}},
+			"default": object{"description": "An error.", "content": object{"application/problem+json": object{"schema": ref("Problem")}}},
 		},
 	}
 }
@@ -95,7 +97,7 @@ func (s *site) schema(d protoreflect.Descriptor, required []string) object {
 	return described(record(fields, required...), s.comment(d))
 }
 
-// addEventSchemas describes an event as one of several objects, which differ in their type and body.
+// addEventSchemas adds a schema for each event, and an Event union discriminated by "type".
 func (s *site) addEventSchemas(schemas object) {
 	number, text := scalarSchema(protoreflect.Int64Kind), scalarSchema(protoreflect.StringKind)
 	all, mapping := []object{}, object{}
@@ -108,12 +110,6 @@ func (s *site) addEventSchemas(schemas object) {
 		all, mapping[name] = append(all, ref(body+"Event")), schemaPath+body+"Event"
 	}
 	schemas["Event"] = object{"oneOf": all, "discriminator": object{"propertyName": "type", "mapping": mapping}}
-}
-
-func problemSchema() object {
-	number, text := scalarSchema(protoreflect.Int32Kind), scalarSchema(protoreflect.StringKind)
-	fields := object{"type": text, "title": text, "status": number, "detail": text, "code": text, "limit": number, "instance": text}
-	return described(record(fields, "type", "title", "status", "detail", "code"), "A refusal, as in RFC 9457. `code` is for programs, `detail` for people.")
 }
 
 func ref(name string) object { return object{"$ref": schemaPath + name} }
@@ -130,7 +126,7 @@ func described(schema object, comment string) object {
 	if comment == "" {
 		return schema
 	}
-	if schema["$ref"] != nil { // Nothing may stand beside a reference.
+	if schema["$ref"] != nil { // OpenAPI 3.0 ignores siblings of $ref.
 		schema = object{"allOf": []object{schema}}
 	}
 	schema["description"] = comment
@@ -145,7 +141,8 @@ func scalarSchema(k protoreflect.Kind) object {
 	return object{"type": name, "format": format}
 }
 
-// scalar returns how wire.AppendJSON writes a kind of value. Unlike in protojson, 64 bits are a number.
+// scalar returns the OpenAPI type and format of a protobuf kind, as wire.AppendJSON encodes it. Unlike
+// protojson, AppendJSON encodes 64-bit integers as numbers.
 func scalar(k protoreflect.Kind) (name, format string) {
 	switch k {
 	case protoreflect.StringKind:

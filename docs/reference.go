@@ -7,19 +7,19 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"kith/actors/entity"
 	"kith/actors/pb"
 )
 
-const summary = "Kith is a server for messengers. Apps call its methods over WebSocket, with the unmodified Centrifuge SDKs, " +
-	"or as `POST /v1/<Service>.<Method>` with JSON and a bearer token. Events arrive over the WebSocket, once and in order."
+const summary = "Kith is a messaging server. Call its methods over WebSocket with the standard Centrifuge SDKs, " +
+	"or over HTTP as `POST /v1/<Service>.<Method>` with JSON and a bearer token. Events are delivered over WebSocket, in order and without duplicates."
 
 // markdown builds a Markdown document.
 type markdown struct{ strings.Builder }
 
 func (m *markdown) line(format string, args ...any) { fmt.Fprintf(m, format+"\n", args...) }
 
-// prose makes a comment Markdown, in which "<id>" would be HTML.
+// prose converts a comment to Markdown. It escapes "<" outside code spans, so that text such as "<id>" is
+// not parsed as HTML.
 func prose(comment string) string {
 	parts := strings.Split(comment, "`")
 	for i := 0; i < len(parts); i += 2 {
@@ -39,9 +39,9 @@ func (s *site) indexPage() string {
 			b.line("- [%s](%s.md) %s", p.Title, p.Name, p.About)
 		}
 	}
-	b.line("- [OpenAPI](%s) For generators of clients. Language models read [llms.txt](%s).", openAPIPath, llmsPath)
+	b.line("- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).", openAPIPath, llmsPath)
 	for _, service := range s.services() {
-		b.line("\n## %s\n\n%s\n\n| Method | What it does |\n| --- | --- |", service.Name, prose(service.About))
+		b.line("\n## %s\n\n%s\n\n| Method | Description |\n| --- | --- |", service.Name, prose(service.About))
 		for _, m := range service.Methods {
 			b.line("| `%s` | %s |", m.Name, cell(firstSentence(s.comment(m.rpc))))
 		}
@@ -72,11 +72,11 @@ func (s *site) methodPage(m *method) string {
 	service := string(m.rpc.Parent().Name())
 	b.line("[More about %s](index.md#%s).\n\n## Request\n", service, strings.ToLower(service))
 	s.message(&b, m.rpc.Input(), m.required())
-	b.line("\n## Reply\n")
+	b.line("\n## Response\n")
 	s.message(&b, m.rpc.Output(), nil)
-	b.line("\n## Events that can follow\n")
+	b.line("\n## Events\n")
 	if len(m.Events) > 0 {
-		b.line("| Event | Arrives as | Meaning |\n| --- | --- | --- |")
+		b.line("| Event | Delivered as | Description |\n| --- | --- | --- |")
 	}
 	for _, name := range m.Events {
 		as := "`publication`"
@@ -86,50 +86,44 @@ func (s *site) methodPage(m *method) string {
 		b.line("| `%s` | %s | %s |", name, as, cell(firstSentence(s.comment(s.events[name]))))
 	}
 	if len(m.Later) > 0 {
-		b.line("\nIn some cases, later or in other logs: %s.", codes(m.Later))
+		b.line("\nThis method can cause these events indirectly, either later or in other logs: %s.", codes(m.Later))
 	} else if m.ReadOnly() {
-		b.line("None.")
+		b.line("This method emits no events.")
 	} else if len(m.Events) == 0 {
-		b.line("None of its own.")
+		b.line("This method emits no events directly.")
 	}
-	b.line("\n## Limits\n\n%s\nThe [size of a request](requests.md#message-size) and the [rate of requests](limits.md) are limited for all methods.", s.limitsTable(m.Limits))
-	b.line("\n## Refusals\n\nThe [common errors](requests.md#errors) apply to every method. " +
-		"Checks that many methods share, as of membership, rights and contents, can refuse with other sentences, so decide by the code.")
-	refusals := s.refusals(m)
-	for _, name := range names(refusals) {
-		code, _ := entity.CodeOfName(name)
-		b.line("\n### `%s` %d\n\n- %s", name, code.HTTP(), prose(strings.Join(refusals[name], "\n- ")))
-	}
+	b.line("\n## Limits\n\n%s\nAll methods are subject to the [request size limit](requests.md#message-size) and to [rate limits](limits.md).", s.limitsTable(m.Limits))
+	s.methodErrors(&b, m)
 	return b.String()
 }
 
-// access says how a method is called, and by whom.
+// access returns a paragraph that explains how to call m and which credentials it requires.
 func (m *method) access() string {
 	kind, scope := "command", func(s pb.Op_Scope) string { return "`" + strings.ToLower(s.String()) + "`" }
 	if m.ReadOnly() {
 		kind = "query"
 	}
-	says := fmt.Sprintf("A **%s**: `POST /v1/%s`", kind, m.Name)
+	says := fmt.Sprintf("Call this **%s** with `POST /v1/%s`", kind, m.Name)
 	if m.Gateway || m.Internal {
-		says += ", over HTTP only."
+		says += ". It is available only over HTTP."
 	} else {
-		says += fmt.Sprintf(", or `rpc('%s', request)` over WebSocket.", m.Name)
+		says += fmt.Sprintf(", or with `rpc('%s', request)` over WebSocket.", m.Name)
 	}
 	switch {
 	case m.Open:
-		says += " It needs no token."
+		says += " No authentication is required."
 	case m.Internal:
 		says += " Only a server key with the scope " + scope(m.AsTenant) + " can call it."
 	case m.AsTenant != 0:
-		says += " A server key needs the scope " + scope(m.AsUser) + " to call it as a user, and " + scope(m.AsTenant) + " as the tenant."
+		says += " A server key needs the scope " + scope(m.AsUser) + " to call it as a user, and " + scope(m.AsTenant) + " to call it as the tenant."
 	default:
 		says += " A server key needs the scope " + scope(m.AsUser) + " to call it as a user."
 	}
 	if m.Always {
-		says += " Over HTTP it also works for people who do not meet a requirement yet."
+		says += " Over HTTP, it also works for users with unmet requirements, such as accepting the terms."
 	}
 	if m.Pace > 0 {
-		says += " A repeat within " + formatValue(m.Pace, "") + " has no effect."
+		says += " Calling it again within " + formatValue(m.Pace, "") + " has no effect."
 	}
 	return says
 }
@@ -137,10 +131,10 @@ func (m *method) access() string {
 func (s *site) message(b *markdown, d protoreflect.MessageDescriptor, required []string) {
 	b.line("%s\n", prose(s.comment(d)))
 	if d.Fields().Len() == 0 {
-		b.line("It has no fields: `{}`.")
+		b.line("This object has no fields: `{}`.")
 		return
 	}
-	b.line("| Field | Type | Meaning |\n| --- | --- | --- |")
+	b.line("| Field | Type | Description |\n| --- | --- | --- |")
 	for f := range each(d.Fields()) {
 		about := s.fieldComment(f)
 		if slices.Contains(required, string(f.Name())) {
@@ -155,7 +149,7 @@ func (s *site) message(b *markdown, d protoreflect.MessageDescriptor, required [
 
 func (s *site) fieldComment(f protoreflect.FieldDescriptor) string {
 	if one := f.ContainingOneof(); one != nil && !one.IsSynthetic() {
-		return strings.TrimSpace(fmt.Sprintf("One choice of *%s*. %s", one.Name(), s.comment(f)))
+		return strings.TrimSpace(fmt.Sprintf("Part of the oneof *%s*: at most one of its fields can be set. %s", one.Name(), s.comment(f)))
 	}
 	return s.comment(f)
 }
@@ -186,15 +180,15 @@ func fieldTypeDescriptor(f protoreflect.FieldDescriptor) protoreflect.Descriptor
 
 func (s *site) eventsPage() string {
 	var b markdown
-	b.line("# Events and signals\n\nEach is `{type, seq, at, by, body}`: its name, its position in the log, the time in Unix milliseconds, " +
-		"the user id of its author if it shows one, and the fields below. [Recovery and sync](sync.md) says how they arrive.")
+	b.line("# Events and signals\n\nEvery event has the form `{type, seq, at, by, body}`. `type` is its name, `seq` is its position in the log, and `at` is its time in Unix milliseconds. " +
+		"`by` is the author's user ID, if visible, and `body` contains the fields listed below. See [Recovery and sync](sync.md) for how events are delivered.")
 	for _, group := range []struct {
 		class       pb.Class
 		name, about string
 	}{
-		{pb.Class_HISTORY, "Messages", "They stay in the log, and `Messages.History` returns them."},
-		{pb.Class_SIGNAL, "Signals", "They have no `seq`, are never stored and may be lost. `channel` names their conversation, if any."},
-		{pb.Class_CHANGE, "Changes", "They stay in the log for `recovery_window`. Queries return the state that results from them."},
+		{pb.Class_HISTORY, "Messages", "These events are stored as the conversation's history, and `Messages.History` returns them."},
+		{pb.Class_SIGNAL, "Signals", "Signals have no `seq`, are never stored and may be lost. If a signal belongs to a conversation, `channel` identifies it."},
+		{pb.Class_CHANGE, "Changes", "These events report state changes, and are kept for `recovery_window`. Use queries to read the current state."},
 	} {
 		all := slices.DeleteFunc(names(s.events), func(name string) bool { return class(s.events[name]) != group.class })
 		b.line("\n## %s\n\n%s\n\n%s", group.name, group.about, codes(all))
@@ -202,7 +196,7 @@ func (s *site) eventsPage() string {
 			b.line("\n### %s\n", name)
 			s.message(&b, s.events[name], nil)
 			if causes := s.causes(name); len(causes) > 0 {
-				b.line("\nIt can follow %s.", codes(causes))
+				b.line("\nMethods that can cause this event: %s.", codes(causes))
 			}
 		}
 	}
@@ -222,14 +216,14 @@ func codes(names []string) string { return "`" + strings.Join(names, "`, `") + "
 
 func (s *site) typesPage() string {
 	var b markdown
-	b.line("# Types\n\nThe parts of requests, replies and events, as [JSON](requests.md#json). An enum that is left out has its first value.")
+	b.line("# Types\n\nThis page lists the [JSON](requests.md#json) types used in requests, responses and events. An omitted enum field defaults to the enum's first value.")
 	for _, name := range names(s.types) {
 		b.line("\n## %s\n", name)
 		switch d := s.types[name].(type) {
 		case protoreflect.MessageDescriptor:
 			s.message(&b, d, nil)
 		case protoreflect.EnumDescriptor:
-			b.line("%s\n\n| Value | Meaning |\n| --- | --- |", prose(s.comment(d)))
+			b.line("%s\n\n| Value | Description |\n| --- | --- |", prose(s.comment(d)))
 			for v := range each(d.Values()) {
 				b.line("| `%s` | %s |", v.Name(), cell(s.comment(v)))
 			}

@@ -20,17 +20,17 @@ import (
 
 const (
 	kithPackage protoreflect.FullName = "kith.v1"
-	// envelope is the message whose JSON differs from its fields: see wire.AppendJSON.
+	// envelope names the Event message, which has a custom JSON encoding. See wire.AppendJSON.
 	envelope protoreflect.FullName = "kith.v1.Event"
 )
 
-// A site is everything that is known about a server's API. It does not change.
+// A site holds the API metadata from which pages are rendered. It is immutable after newSite returns.
 type site struct {
 	Server
 	comments map[protoreflect.FullName]string
-	methods  []*method                                 // by name
-	events   map[string]protoreflect.MessageDescriptor // by their type in JSON
-	types    map[string]protoreflect.Descriptor        // the messages and enums in fields, by typeName
+	methods  []*method                                 // sorted by name
+	events   map[string]protoreflect.MessageDescriptor // keyed by the JSON "type"
+	types    map[string]protoreflect.Descriptor        // messages and enums used as field types, keyed by typeName
 	layout   *template.Template
 }
 
@@ -40,7 +40,8 @@ type method struct {
 	rpc protoreflect.MethodDescriptor
 }
 
-// effects are described in internal/tools/generate/effects.go.
+// effects lists the events, errors and policy limits of a method. They are extracted from the source by
+// internal/tools/generate/effects.go.
 type effects struct{ Events, Later, Refusals, Limits []string }
 
 func newSite(server Server) *site {
@@ -84,7 +85,7 @@ func (s *site) addTypes(of protoreflect.MessageDescriptor) {
 func (s *site) addFacts(pkg protoreflect.FullName) {
 	text, err := embedded.ReadFile("facts/" + string(pkg) + ".facts.json")
 	if err != nil {
-		return // The feature is not in servers/. Its methods are shown with their fields only.
+		return // Without generated facts, the package's methods are documented by their fields only.
 	}
 	var facts struct {
 		Comments map[protoreflect.FullName]string
@@ -116,16 +117,16 @@ func (s *site) services() (all []*service) {
 	return all
 }
 
-// usualFields explains the fields that are so common that the .proto files do not.
+// usualFields holds default descriptions for common fields that have no comment in the .proto file.
 var usualFields = map[protoreflect.Name]string{
-	"request_id":      "A new one for each command, and the same one for its retries; at most 64 bytes. Over HTTP the header Idempotency-Key can have it instead.",
-	"conversation_id": "Id of the conversation.",
-	"user_id":         "Id of the user: the subject of their tokens.",
-	"seq":             "Position of the message or the event in its log.",
+	"request_id":      "An idempotency key of up to 64 bytes. Use a new value for each command, and reuse it for retries. Over HTTP, you can send the Idempotency-Key header instead.",
+	"conversation_id": "The ID of the conversation.",
+	"user_id":         "The ID of the user, which is the `sub` claim of their tokens.",
+	"seq":             "The sequence number of the message or event in its log.",
 }
 
-// comment returns the comment of a declaration, without the name with which it begins: "Send sends a
-// message" becomes "Sends a message".
+// comment returns the doc comment of d without the leading name: "Send sends a message" becomes "Sends a
+// message".
 func (s *site) comment(d protoreflect.Descriptor) string {
 	comment := cmp.Or(s.comments[d.FullName()], usualFields[d.Name()])
 	rest, named := strings.CutPrefix(comment, string(d.Name())+" ")
@@ -135,17 +136,18 @@ func (s *site) comment(d protoreflect.Descriptor) string {
 	return comment
 }
 
-// withoutSubject makes a phrase of the rest of a sentence: "is sent when" becomes "Sent when".
+// withoutSubject capitalizes a sentence whose subject was removed, and drops a leading "is": "is sent
+// when" becomes "Sent when".
 func withoutSubject(rest string) string {
 	rest = strings.TrimPrefix(rest, "is ")
 	first, size := utf8.DecodeRuneInString(rest)
 	return strings.ToUpper(string(first)) + rest[size:]
 }
 
-// Short returns the name without the service.
+// Short returns the method name without its service prefix.
 func (m *method) Short() string { return string(m.rpc.Name()) }
 
-// required returns the fields without which a request finds no entity.
+// required returns the request fields that are needed to route a call to its entity.
 func (m *method) required() []string {
 	op := proto.GetExtension(m.rpc.Options(), pb.E_Op).(*pb.Op)
 	if op.GetCreates() {
@@ -158,7 +160,7 @@ func class(d protoreflect.MessageDescriptor) pb.Class {
 	return proto.GetExtension(d.Options(), pb.E_Event).(*pb.EventType).GetClass()
 }
 
-// typeName returns the name of a type as in TypeScript. Types that are not Kith's keep their package.
+// typeName returns the TypeScript name of d. Types outside kith.v1 are prefixed with their package name.
 func typeName(d protoreflect.Descriptor) (name string) {
 	for part := range strings.SplitSeq(strings.TrimPrefix(string(d.FullName()), string(kithPackage)+"."), ".") {
 		name += strings.ToUpper(part[:1]) + part[1:]
@@ -166,7 +168,7 @@ func typeName(d protoreflect.Descriptor) (name string) {
 	return name
 }
 
-// each returns the elements of a list of descriptors.
+// each returns an iterator over a protoreflect descriptor list.
 func each[T any](list interface {
 	Len() int
 	Get(int) T

@@ -8,11 +8,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// usualAddress is in all snippets. The script of a page replaces it with the page's own, which the
-// server does not know behind a proxy.
+// usualAddress is the base URL in code snippets. docs.js replaces it with the page's origin, because a
+// server behind a proxy may not know its public URL.
 const usualAddress = "http://127.0.0.1:8000"
 
-// samples are values for examples, by the name and the type of a field.
+// samples holds the JSON values for example requests, keyed by field name and type.
 var samples = map[string]string{
 	"seq integer": `2`, "seqs integer": `2`, "id integer": `1`, "options integer": `0`, "place integer": `1`,
 	"user_id string": `"bob"`, "user_ids string": `"bob"`, "device_id string": `"phone"`,
@@ -25,7 +25,8 @@ var samples = map[string]string{
 	"proof Proof":               `{"challenge": "from SignIn.SendCode", "answer": "123456"}`,
 }
 
-// Example returns a request to begin with: the fields that are required, and those that have a sample.
+// Example returns a sample JSON request that contains the required fields and every field with a sample
+// value.
 func (m *method) Example() string {
 	var fields []string
 	for f := range each(m.rpc.Input().Fields()) {
@@ -48,10 +49,10 @@ func (m *method) sample(f protoreflect.FieldDescriptor) string {
 		kind = typeName(d)
 	}
 	switch value, one := samples[name+" "+kind], f.ContainingOneof(); {
-	case name == "request_id", name == "as", one != nil && one.Fields().Get(0) != f: // `as` is instead of user_id.
+	case name == "request_id", name == "as", one != nil && one.Fields().Get(0) != f: // `as` is an alternative to user_id.
 		return ""
 	case name == "at" && m.rpc.Input().Fields().ByName("content") != nil:
-		return "0" // No fixed time stays in the future.
+		return "0" // A hard-coded send time would eventually be in the past.
 	case value != "":
 		return value
 	case f.Enum() != nil && f.Enum().Values().Len() > 1:
@@ -64,15 +65,16 @@ func (m *method) sample(f protoreflect.FieldDescriptor) string {
 	return ""
 }
 
-// A snippet is a whole program that calls a method.
+// A snippet is a complete program that calls a method.
 type snippet struct{ Name, Language, Code string }
 
-// Retried reports whether the method has a request id.
+// Retried reports whether m is a command with a request_id, which makes it safe to retry.
 func (m *method) Retried() bool {
 	return !m.ReadOnly() && m.rpc.Input().Fields().ByName("request_id") != nil
 }
 
-// Snippets returns the example as programs. They read the token from the environment.
+// Snippets returns curl, JavaScript and Go programs that send the example request. Each program reads the
+// token from $KITH_TOKEN.
 func (m *method) Snippets() []snippet {
 	all := []snippet{{"curl", "sh", curlCall}, {"JavaScript", "js", jsCall}, {"Go", "go", goCall}}
 	for i, s := range all {

@@ -13,13 +13,15 @@ import (
 )
 
 const (
-	// backgroundPairs is the number of conversations of a steady load. All of them are read back.
+	// backgroundPairs is small enough that the history of every conversation is verified.
 	backgroundPairs = ReadConversations
-	// backgroundBurst is the most messages that one sender writes at once, so that a fault can come between them.
+	// backgroundBurst is the maximum number of messages per burst. Bursts allow a fault to occur between
+	// one sender's in-flight messages.
 	backgroundBurst = 3
-	// moveEvery is after how many bursts somebody goes to another node for no reason. So no node stays without users.
+	// moveEvery is the number of bursts between voluntary node switches, which keep users on every node.
 	moveEvery = 25
-	// hastyTimeout is the least timeout of these users. Some leave a node that still has their messages.
+	// hastyTimeout is the minimum failover timeout. It is short so that some users leave a node that is
+	// still processing their messages.
 	hastyTimeout = 500 * time.Millisecond
 )
 
@@ -32,13 +34,14 @@ type Background struct {
 	pacing sync.WaitGroup
 
 	// These are used only on the event loop.
-	allowed int   // messages of the current burst
-	newest  int64 // when the latest message was written that is acknowledged
-	acked   int64 // the last acknowledgement, or the last Mark
-	silence int64 // the longest time without one since the last Mark
+	allowed int   // messages left in the current burst
+	newest  int64 // send time of the newest acknowledged message
+	acked   int64 // time of the last ack or Mark
+	silence int64 // longest gap between acks since Mark
 }
 
-// StartBackground connects the users, and lets them write. The context that it returns ends when the load fails. End must be called.
+// StartBackground connects the users and starts sending. The returned context is canceled if the load
+// fails. The caller must call End.
 func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, context.Context, error) {
 	p.Users, p.timeout, p.readAll = 2*backgroundPairs, hastyTimeout, true
 	l, err := newDirect(s, p)
@@ -55,7 +58,7 @@ func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, conte
 		return nil, nil, errors.Join(err, l.pool.close())
 	}
 	y.ctx, y.cancel = context.WithCancelCause(ctx)
-	y.pacing.Go(func() { y.cancel(y.pace()) }) // It ends with End.
+	y.pacing.Go(func() { y.cancel(y.pace()) }) // End stops this goroutine.
 	return y, y.ctx, nil
 }
 
@@ -77,7 +80,7 @@ func (b *Background) pace() error {
 			}
 			b.burst(people[n%len(people)])
 			if n%moveEvery == 0 {
-				for l := range b.pool.failover.links { // Any one.
+				for l := range b.pool.failover.links { // Pick an arbitrary connection.
 					l.disconnect(&b.pool.failover.moves.Freely)
 					break
 				}
@@ -99,7 +102,7 @@ func (b *Background) burst(p *simclient.User) {
 	b.allowed = 0
 }
 
-// onLoop runs a function on the event loop. An error ends the load.
+// onLoop runs what on the event loop, and cancels the load on error.
 func (b *Background) onLoop(what func()) error {
 	if err := b.pool.do(b.ctx, what); err != nil {
 		b.cancel(err)
@@ -107,12 +110,13 @@ func (b *Background) onLoop(what func()) error {
 	return context.Cause(b.ctx)
 }
 
-// Mark begins the time that Silence measures.
+// Mark starts the interval that LongestStall measures.
 func (b *Background) Mark() error {
 	return b.onLoop(func() { b.acked, b.silence = b.pool.now(), 0 })
 }
 
-// LongestStall waits until a message that is written from now on is acknowledged. It returns the longest time since Mark in which none was.
+// LongestStall waits until a newly sent message is acknowledged, and returns the longest gap between acks
+// since Mark.
 func (b *Background) LongestStall() (longest time.Duration, err error) {
 	for since, answered := b.pool.now(), false; err == nil && !answered; time.Sleep(b.plan.Pace) {
 		if time.Duration(b.pool.now()-since) > Stragglers {
@@ -123,8 +127,8 @@ func (b *Background) LongestStall() (longest time.Duration, err error) {
 	return longest, err
 }
 
-// Drain holds new messages back until all earlier ones are acknowledged and delivered. It returns an error if that does not
-// happen, or if the oracle has seen a fault.
+// Drain pauses sending until all messages are acknowledged and delivered. It returns an error on timeout
+// or if the oracle has found a violation.
 func (b *Background) Drain() (err error) {
 	var owed int64
 	var faults []string
@@ -145,12 +149,12 @@ func (b *Background) Drain() (err error) {
 		case owed == 0:
 			return nil
 		case time.Now().After(end):
-			return fmt.Errorf("%d acknowledgements and deliveries have not come in %v", owed, Stragglers)
+			return fmt.Errorf("%d acks and deliveries are still missing after %v", owed, Stragglers)
 		}
 	}
 }
 
-// End waits for the last messages, counts, and compares the whole history on each node with what was sent.
+// End stops the load, drains it, and verifies the full history on every node.
 func (b *Background) End(ctx context.Context) (r *Report, err error) {
 	b.cancel(nil)
 	b.pacing.Wait()

@@ -16,9 +16,11 @@ import (
 )
 
 const (
-	// MaxDialogs bounds the conversations of somebody who returns: a connection gets no more by itself (max_channels).
+	// MaxDialogs limits the conversations of a returning user to the number that a connection is
+	// subscribed to automatically (max_channels).
 	MaxDialogs = 200
-	// loginGoal and returnGoal are the server's CPU time in µs that a login should take, without conversations and with goalDialogs.
+	// loginGoal and returnGoal are the targets for server CPU per login, in µs, with no conversations and
+	// with goalDialogs conversations respectively.
 	loginGoal, returnGoal, goalDialogs = 150, 500, 50
 )
 
@@ -27,19 +29,19 @@ type loginStats struct {
 	count   int
 	cpu     time.Duration
 	times   *hdrhistogram.Histogram
-	took    time.Duration // of the last round, with its pause
-	profile string        // the file for a profile of the next round; empty for none
+	took    time.Duration // duration of the last round, including its pause
+	profile string        // optional output file for a profile of the next round
 }
 
-// Connect measures the server's CPU time for a login: of a known device without conversations, and of somebody who returns with the
-// positions of many. People and conversations are made before. Each round begins with a restart, if the load has started the server, so
-// that it has nobody in memory. Everybody logs in, is cut off, and logs in again.
+// Connect measures server CPU per login, both for known devices without conversations and for returning
+// users who recover Plan.Dialogs conversations. Setup is not measured. In each round, a spawned server is
+// restarted to clear its caches, and then every user logs in twice: cold and warm.
 func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if p.Dialogs < 2 || p.Dialogs > MaxDialogs || p.Dialogs%2 != 0 || p.Users <= p.Dialogs {
-		return nil, exit.Errorf(exit.Usage, "each user needs an even number of dialogs from 2 to %d, and there must be more users than that", MaxDialogs)
+		return nil, exit.Errorf(exit.Usage, "--dialogs must be an even number between 2 and %d, and less than --users", MaxDialogs)
 	}
 	withSize := p
-	withSize.Size = MaxSize // Nobody writes, but a load needs one.
+	withSize.Size = MaxSize // Unused, but newLoad validates it.
 	c, err := newPopulation(s, withSize, 2*p.Users)
 	if err != nil {
 		return nil, err
@@ -58,7 +60,7 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
-	var first, again [2]loginStats // of those who return, and of those without conversations
+	var first, again [2]loginStats // 0: returning users; 1: users without conversations
 	for range p.Rounds {
 		if err := c.logAllIn(ctx, &first, s.Restart); err != nil {
 			return nil, err
@@ -71,7 +73,7 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.Profile != "" { // In a round of its own, because a profile costs CPU, and its length must be known before.
+	if p.Profile != "" { // Use an extra round: profiling costs CPU and needs a known duration.
 		extra := [2]loginStats{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
 		if err := c.logAllIn(ctx, &extra, s.Restart); err != nil {
 			return nil, err
@@ -79,21 +81,22 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	}
 	p.Progress.Clear()
 	r = &Report{Parameters: p.parameters()}
-	r.Checked = []string{"Whoever returned has recovered each conversation from their position."}
+	r.Checked = []string{"Every returning user recovered all conversations from their saved positions."}
 	if s.Restart == nil {
-		r.Warnings = append(r.Warnings, "The server was not restarted, so it may have had everybody in memory at the first logins, too.")
+		r.Warnings = append(r.Warnings, "The server was not restarted, so the cold logins may have hit a warm cache.")
 	}
-	first[1].addTo(r, "login", "login of a known device", again[1], rest, loginGoal)
+	first[1].addTo(r, "login", "known-device login", again[1], rest, loginGoal)
 	goal := 0.0
 	if p.Dialogs == goalDialogs {
 		goal = returnGoal
 	}
-	first[0].addTo(r, "return", fmt.Sprintf("return with %d conversations", p.Dialogs), again[0], rest, goal)
+	first[0].addTo(r, "return", fmt.Sprintf("reconnect with %d conversations", p.Dialogs), again[0], rest, goal)
 	r.Versions, err = versions(ctx, s)
 	return r, err
 }
 
-// logAllIn cuts everybody off, restarts the server unless that is nil, and measures the logins of each half of the people.
+// logAllIn disconnects all users, calls restart if it is not nil, and measures the logins of each half of
+// the users.
 func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, restart func(context.Context) error) error {
 	if err := pop.pool.do(ctx, func() {
 		for _, p := range pop.hosts {
@@ -119,7 +122,7 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 		var after Usage
 		began, work := time.Now(), errgroup.Group{}
 		if half.profile != "" {
-			work.Go(func() error { return pop.server.Profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
+			work.Go(func() error { return pop.server.Profile(ctx, half.profile, half.took+time.Second) })
 		}
 		if err = pop.logIn(ctx, people, half.times); err == nil {
 			after, err = pop.usageAfterPause(ctx)
@@ -133,7 +136,7 @@ func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, rest
 	return nil
 }
 
-// usageAfterPause returns the server's usage after a pause, in which it finishes what it does after a reply.
+// usageAfterPause gives the server time to finish asynchronous work, then returns its usage.
 func (pop *population) usageAfterPause(ctx context.Context) (Usage, error) {
 	if err := pop.wait(ctx, pop.plan.Warmup, pop.plan.Progress.Running("waiting", pop.plan.Warmup, nil)); err != nil {
 		return Usage{}, err
@@ -141,7 +144,7 @@ func (pop *population) usageAfterPause(ctx context.Context) (Usage, error) {
 	return pop.server.Usage(ctx)
 }
 
-// idleCores returns how much CPU the server uses while nobody does anything.
+// idleCores returns the idle server's CPU usage in cores.
 func (pop *population) idleCores(ctx context.Context) (float64, error) {
 	before, err := pop.server.Usage(ctx)
 	if err != nil {
@@ -156,7 +159,7 @@ func (pop *population) idleCores(ctx context.Context) (float64, error) {
 	return float64(after.CPU-before.CPU) / float64(time.Since(began)), nil
 }
 
-// logIn connects people, and returns an error unless they have recovered all their conversations.
+// logIn connects users and verifies that they recover all their conversations.
 func (pop *population) logIn(ctx context.Context, people []*simclient.User, times *hdrhistogram.Histogram) error {
 	if err := pop.pool.do(ctx, func() { pop.pool.logins = times }); err != nil {
 		return err
@@ -168,21 +171,21 @@ func (pop *population) logIn(ctx context.Context, people []*simclient.User, time
 	err := pop.pool.do(ctx, func() {
 		for _, p := range people {
 			if slices.ContainsFunc(p.Memberships(), func(s *simclient.User) bool { return s.Channel() != "" && !s.Recovered() }) {
-				wrong = fmt.Errorf("%s has sent a position for each conversation, but has not recovered all", p.Name)
+				wrong = fmt.Errorf("%s did not recover all conversations from the saved positions", p.Name)
 			}
 		}
 	})
 	return errors.Join(err, wrong)
 }
 
-// addTo adds the figures of the first logins of one kind, and the cost of those that followed soon. What the server uses anyway is shown, and
-// not subtracted: it is known too roughly.
+// addTo reports the cold logins in l and the warm logins in again. Idle CPU is reported separately because
+// it is too imprecise to subtract.
 func (l loginStats) addTo(r *Report, name, row string, again loginStats, restingCores, goal float64) {
-	if l.cpu > 0 { // Without the internal listener it is not known.
+	if l.cpu > 0 { // CPU usage is unknown without the internal listener.
 		r.More.Row(row, result.CPU("cpu_per_"+name, "server CPU", Micros(l.cpu)/float64(l.count)).WithGoal(goal).AsHeadline("server CPU per "+name),
-			result.Fact("resting_cpu_per_"+name, "of it also at rest", restingCores*Micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
-			result.CPU("cpu_per_"+name+"_again", "soon again", Micros(again.cpu)/float64(again.count)))
+			result.Fact("resting_cpu_per_"+name, "idle share", restingCores*Micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
+			result.CPU("cpu_per_"+name+"_again", "with warm cache", Micros(again.cpu)/float64(again.count)))
 	}
 	r.More.Row(row, result.Count(name+"s", "measured", l.count))
-	r.Time(name+"_", fmt.Sprintf("%s, %d at once", name, maxJoining), l.times)
+	r.Time(name+"_", fmt.Sprintf("%s, %d concurrent", name, maxJoining), l.times)
 }

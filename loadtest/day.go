@@ -12,20 +12,21 @@ import (
 )
 
 const (
-	// family and club are the members of the small and the middling groups of a day.
+	// family and club are the sizes of the small and medium groups.
 	family, club = 5, 25
-	// friends is the number of direct conversations of each person in a day.
+	// friends is the number of direct conversations per user.
 	friends = 4
-	// historyPage is how many messages somebody loads who scrolls up.
+	// historyPage is the number of messages per history request.
 	historyPage = 20
-	// maxDraws bounds the search for somebody who is here. At least half of all people are, unless the server is far behind.
+	// maxDraws limits the attempts to pick an online user. At least half of the users are online unless
+	// the server is far behind.
 	maxDraws = 64
 )
 
-// dayShares are the parts of a day's messages that go to direct conversations, families, clubs and the largest groups.
+// dayShares splits the messages among direct conversations and small, medium and large groups.
 var dayShares = [...]float64{0.6, 0.25, 0.12, 0.03}
 
-// dayTexts are the lengths of texts, as parts of the plan's size. Conversations get them in turn.
+// dayTexts are multipliers of Plan.Size, assigned to conversations round-robin.
 var dayTexts = [...]float64{0.5, 1, 0.5, 2}
 
 // activity is a population whose users act at random. The random sequence is the same in every run.
@@ -34,7 +35,7 @@ type activity struct {
 	rng *rand.Rand
 }
 
-// Churn measures pairs who write to each other while people come and go.
+// Churn measures direct messaging while users disconnect and reconnect.
 func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	l, err := newActivity(s, p)
 	if err != nil {
@@ -47,11 +48,11 @@ func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return l.run(ctx)
 }
 
-// Day measures a town. Everybody has some direct conversations and three groups of different sizes. People write, read, type, scroll
-// up, and come and go.
+// Day measures a mixed workload. Each user has several direct conversations and three groups of different
+// sizes. Users send messages, read receipts and typing indicators, load history, and reconnect.
 func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Members <= 2 || p.Members > min(p.Users, WatchedAbove) || p.Users <= friends {
-		return nil, exit.Errorf(exit.Usage, "a town needs more than %d users, and its largest groups from 3 to %d members, but not more than there are users", friends, WatchedAbove)
+		return nil, exit.Errorf(exit.Usage, "--users must be greater than %d, and --members must be between 3 and %d and at most --users", friends, WatchedAbove)
 	}
 	l, err := newActivity(s, p)
 	if err != nil {
@@ -66,7 +67,7 @@ func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	}
 	for i, size := range []int{family, club, p.Members} {
 		for members := range slices.Chunk(l.rng.Perm(p.Users), size) {
-			if len(members) > 2 { // Two who are left over may have their direct conversation already.
+			if len(members) > 2 { // A leftover pair may already have a direct conversation.
 				add(1+i, members)
 			}
 		}
@@ -78,7 +79,8 @@ func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return l.run(ctx)
 }
 
-// ring returns the pairs in which each of some people has an even number of others. There must be more people than that.
+// ring pairs every user with their nearest neighbors on a ring. each is the number of partners per user,
+// and must be even and less than people.
 func ring(people, each int) (pairs [][]int) {
 	for n := range people {
 		for step := 1; step <= each/2; step++ {
@@ -91,9 +93,9 @@ func ring(people, each int) (pairs [][]int) {
 func newActivity(s *Server, p Plan) (*activity, error) {
 	switch away := float64(p.Churn) * p.Away.Seconds(); {
 	case p.Users < 2 || p.Users%2 != 0:
-		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and at least 2", p.Users)
+		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", p.Users)
 	case away > float64(p.Users)/2:
-		return nil, exit.Errorf(exit.Usage, "if %d people a second leave for %v, %.0f are away, which is more than half of the %d users", p.Churn, p.Away, away, p.Users)
+		return nil, exit.Errorf(exit.Usage, "--churn %d with --away %v keeps %.0f users offline, which is more than half of the %d users", p.Churn, p.Away, away, p.Users)
 	}
 	c, err := newPopulation(s, p, p.Users)
 	if err != nil {
@@ -102,7 +104,8 @@ func newActivity(s *Server, p Plan) (*activity, error) {
 	return &activity{c, rand.New(rand.NewPCG(1, 1))}, nil
 }
 
-// pickUser returns one of some people who is here and fits, if it finds one, and else any.
+// pickUser picks a random online user that satisfies fits. If it finds none, it returns an arbitrary user
+// and false.
 func (a *activity) pickUser(from []*simclient.User, fits func(*simclient.User) bool) (p *simclient.User, found bool) {
 	for range maxDraws {
 		if p = from[a.rng.IntN(len(from))]; a.pool.reconnector.isOnline(p.Host()) && (fits == nil || fits(p)) {
@@ -112,7 +115,8 @@ func (a *activity) pickUser(from []*simclient.User, fits func(*simclient.User) b
 	return p, false
 }
 
-// messageTask returns the periodic task of the messages of some people. If nobody is here, a message waits for its sender.
+// messageTask returns a task that sends messages from random senders. If no sender is online, the message
+// is queued until its sender reconnects.
 func (a *activity) messageTask(rate float64, senders []*simclient.User) periodicTask {
 	return periodicTask{rate: rate, do: func(due int64) {
 		p, _ := a.pickUser(senders, nil)
@@ -120,8 +124,8 @@ func (a *activity) messageTask(rate float64, senders []*simclient.User) periodic
 	}}
 }
 
-// churnTask returns the periodic task at which somebody leaves, and whoever has been away longest comes back. People leave only when they have
-// their answers: otherwise their time away would count as the server's.
+// churnTask returns a task that disconnects one user and reconnects the user who has been offline longest.
+// It skips users with pending requests, whose offline time would count as latency.
 func (a *activity) churnTask() periodicTask {
 	away := int(float64(a.plan.Churn) * a.plan.Away.Seconds())
 	return periodicTask{rate: float64(a.plan.Churn), do: func(due int64) {
@@ -136,7 +140,7 @@ func (a *activity) churnTask() periodicTask {
 	}}
 }
 
-// browsingTasks returns the periodic tasks of what people do besides writing.
+// browsingTasks returns the tasks for read receipts, typing indicators and history requests.
 func (a *activity) browsingTasks() []periodicTask {
 	memberships := a.users()
 	calling := func(perMessage float64, prefix, row, method string, request func(id, seq uint64) entity.Message) periodicTask {
@@ -150,13 +154,13 @@ func (a *activity) browsingTasks() []periodicTask {
 		}}
 	}
 	return []periodicTask{
-		calling(a.plan.Reads, "read_", "marked as read after", "Receipts.MarkRead", func(id, seq uint64) entity.Message {
+		calling(a.plan.Reads, "read_", "read receipt latency", "Receipts.MarkRead", func(id, seq uint64) entity.Message {
 			return &pb.MarkReadRequest{ConversationId: id, Seq: seq}
 		}),
-		calling(a.plan.Typing, "typing_", "typing answered after", "Typing.Type", func(id, _ uint64) entity.Message {
+		calling(a.plan.Typing, "typing_", "typing latency", "Typing.Type", func(id, _ uint64) entity.Message {
 			return &pb.TypeRequest{ConversationId: id}
 		}),
-		calling(a.plan.History, "history_", "history loaded after", "Messages.History", func(id, _ uint64) entity.Message {
+		calling(a.plan.History, "history_", "history latency", "Messages.History", func(id, _ uint64) entity.Message {
 			return &pb.HistoryRequest{ConversationId: id, Limit: historyPage}
 		}),
 	}

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// MaxProcesses bounds the processes of one load. Each has addresses of its own in 127.1.0.0/16. 256 can hold four million sockets.
+	// MaxProcesses limits the number of workers. Each gets its own source addresses in 127.1.0.0/16, and
+	// 256 workers can hold four million sockets.
 	MaxProcesses = 256
-	// startIn is how long after its order the common start is, so that all have got it.
+	// startIn delays the synchronized start so that every worker receives the command in time.
 	startIn = 300 * time.Millisecond
 )
 
-// Processes are the commands that start the processes of a load. Each must run Work.
+// Processes holds the command line of each worker process. Each command must run Work.
 type Processes [][]string
 
 // leader directs the worker processes of a load. It has no users, and is the only process that
@@ -31,13 +32,13 @@ type leader struct {
 	plan   Plan
 }
 
-// part returns where the part of the ith of n processes begins, of a total.
+// part splits total among n workers and returns the start of worker i's share.
 func part(total, i, n int) int { return total * i / n }
 
-// start starts the processes and gives each its share of the plan's users, who are in pairs, or of its silent connections.
+// start launches the workers and divides the plan's user pairs or idle connections among them.
 func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*Server) (*leader, error) {
 	shares, n := make([]*assignment, len(all)), len(all)
-	codec, _ := p.Codec.(simclient.Centrifuge) // Only Kith is measured this way.
+	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
 		one := &assignment{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
@@ -68,10 +69,10 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	return c, nil
 }
 
-// fit returns an error if there are too few processes for so many connections.
+// fit returns an error if the workers cannot hold the given number of connections.
 func (all Processes) fit(connections int) error {
 	if need := (connections + MaxConnections - 1) / MaxConnections; need > len(all) {
-		return exit.Errorf(exit.Machine, "%d connections need at least %d load processes, each of which can make %d", connections, need, MaxConnections)
+		return exit.Errorf(exit.Machine, "%d connections need at least %d load processes (limit: %d per process)", connections, need, MaxConnections)
 	}
 	return nil
 }
@@ -80,17 +81,17 @@ func (l *leader) ask(ctx context.Context, what func(worker int) command) ([]comm
 	return coordinator.Ask[command, commandResult](ctx, l.Group, what)
 }
 
-// broadcast gives all the same order.
+// broadcast sends o to every worker.
 func (l *leader) broadcast(ctx context.Context, o command) error {
 	_, err := l.ask(ctx, func(int) command { return o })
 	return err
 }
 
-// Direct is the function Direct for several processes. Each has whole pairs, so that its oracle sees both ends of a message, and
-// each latency is taken on one clock.
+// Direct runs the Direct workload across several processes. A pair is never split, so one oracle sees both
+// ends of a message and one clock measures its latency.
 func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Users%2 != 0 || p.Users/2 < len(all) || p.Rate > 0 && p.Rate < len(all) {
-		return nil, exit.Errorf(exit.Usage, "each of %d processes needs a pair of users, and in an open loop a message a second; the number of users must be even", len(all))
+		return nil, exit.Errorf(exit.Usage, "--users must be even, and each of the %d processes needs at least 2 users and, with --rate, 1 message per second", len(all))
 	}
 	if err := all.fit(p.Users); err != nil {
 		return nil, err
@@ -108,14 +109,14 @@ func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, er
 	return r, cmp.Or(c.collectVerdict(ctx, r), r.Schedule.err())
 }
 
-// drive lets all begin at the same time, and measures the server meanwhile.
+// drive starts all workers simultaneously and measures the server while they run.
 func (l *leader) drive(ctx context.Context) (*Report, error) {
 	start := time.Now().Add(startIn)
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	var before, after snapshot
 	watched := make(chan error, 1)
-	go func() { // It is waited for below.
+	go func() {
 		var err error
 		before, after, err = l.watch(watching, start)
 		watched <- err
@@ -124,7 +125,7 @@ func (l *leader) drive(ctx context.Context) (*Report, error) {
 		if l.plan.Rate == 0 {
 			return command{Drive: start}
 		}
-		return command{Drive: start.Add(time.Duration(i) * time.Second / time.Duration(l.plan.Rate))} // Or their messages would come in bursts.
+		return command{Drive: start.Add(time.Duration(i) * time.Second / time.Duration(l.plan.Rate))} // Stagger to avoid bursts.
 	})
 	if err != nil {
 		stop()
@@ -142,18 +143,18 @@ func (l *leader) drive(ctx context.Context) (*Report, error) {
 	after.times = &simclient.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
 	r := newReport(l.plan, before, after)
 	sum.Schedule.addTo(r)
-	r.More.Row("load processes", result.Count("processes", "", l.Size()), result.Fact("start_late", "the last began late by", Micros(sum.Late)/1e3, result.Milliseconds))
+	r.More.Row("load processes", result.Count("processes", "", l.Size()), result.Fact("start_late", "max start delay", Micros(sum.Late)/1e3, result.Milliseconds))
 	return r, nil
 }
 
-// watch returns the server's usage at the two ends of the measurement.
+// watch returns the server's usage at the start and end of the measurement.
 func (l *leader) watch(ctx context.Context, start time.Time) (before, after snapshot, err error) {
 	p := l.plan
 	if before, err = l.snapshotAt(ctx, "warming up", start.Add(p.Warmup)); err != nil {
 		return before, after, err
 	}
 	profiled := make(chan error, 1)
-	go func() { // Until the profile is complete, which is waited for below.
+	go func() {
 		if p.Profile == "" {
 			profiled <- nil
 			return
@@ -165,7 +166,7 @@ func (l *leader) watch(ctx context.Context, start time.Time) (before, after snap
 	return before, after, errors.Join(err, <-profiled)
 }
 
-// snapshotAt waits for a time, and returns the server's usage.
+// snapshotAt waits until the given time and returns the server's usage.
 func (l *leader) snapshotAt(ctx context.Context, what string, at time.Time) (m snapshot, err error) {
 	for shown := l.plan.Progress.Running(what, time.Until(at), nil); time.Now().Before(at); shown() {
 		if err := Sleep(ctx, min(ShowEvery, time.Until(at))); err != nil {
@@ -177,7 +178,7 @@ func (l *leader) snapshotAt(ctx context.Context, what string, at time.Time) (m s
 	return m, err
 }
 
-// merge adds up the outcomes of all processes. Their lateness is that of the worst one.
+// merge sums the workers' results. For schedule lag, it takes the maximum.
 func merge(parts []commandResult) (sum commandResult) {
 	for _, p := range parts {
 		sum.Rate, sum.DeliveryRate = sum.Rate+p.Rate, sum.DeliveryRate+p.DeliveryRate
@@ -198,13 +199,14 @@ func merge(parts []commandResult) (sum commandResult) {
 	return sum
 }
 
-// collectVerdict adds what the oracles of all processes have counted, and gives one verdict.
+// collectVerdict adds the workers' oracle counts to r, and returns an error if delivery or history
+// verification failed.
 func (l *leader) collectVerdict(ctx context.Context, r *Report) (err error) {
 	parts, err := l.ask(ctx, func(int) command { return command{Settle: true} })
 	if err != nil {
 		return err
 	}
-	if err := l.CompareClocks(ctx); err != nil { // One may have jumped.
+	if err := l.CompareClocks(ctx); err != nil { // A clock may have jumped during the run.
 		return err
 	}
 	sum := merge(parts)
@@ -219,7 +221,7 @@ func (l *leader) collectVerdict(ctx context.Context, r *Report) (err error) {
 		return err
 	}
 	if err := l.broadcast(ctx, command{Read: true}); err != nil {
-		return fmt.Errorf("compare the history with what was sent: %w", err)
+		return fmt.Errorf("verify history: %w", err)
 	}
 	return nil
 }

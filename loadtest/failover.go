@@ -14,48 +14,49 @@ import (
 const (
 	// redialAfter is the pause before a user tries another node.
 	redialAfter = 50 * time.Millisecond
-	// redialTimeout bounds one such attempt: the other nodes may be quicker.
+	// redialTimeout limits one connection attempt. It is short because another node may respond sooner.
 	redialTimeout = time.Second
-	// defaultTimeout is the least time for which a user waits at a silent node. Longer than a node takes to notice that it is cut off.
+	// defaultTimeout is the minimum time that a user waits for an unresponsive node. It exceeds the time
+	// that a node needs to detect a partition.
 	defaultTimeout = 6 * time.Second
-	// maxTimeout is the longest such time.
+	// maxTimeout is the maximum time that a user waits for an unresponsive node.
 	maxTimeout = 8 * time.Second
-	// lookEvery is how often the users are looked at for that.
+	// lookEvery is the interval between timeout checks.
 	lookEvery = 250 * time.Millisecond
 )
 
 // FailoverCounts counts users' moves to another node, by cause. Immediate retries are not counted.
 type FailoverCounts struct {
-	Ended   uint64 `json:"ended"`   // their connection has ended
-	Refused uint64 `json:"refused"` // a message was refused, with a code that says to try again
-	Silent  uint64 `json:"silent"`  // they gave up waiting
-	Freely  uint64 `json:"freely"`  // for no reason
+	Ended   uint64 `json:"ended"`   // the connection was closed
+	Refused uint64 `json:"refused"` // a send failed with a retryable error
+	Silent  uint64 `json:"silent"`  // the node timed out
+	Freely  uint64 `json:"freely"`  // the user switched voluntarily
 }
 
-// figures adds its figures, unless it is nil.
+// figures adds the counts to all. c may be nil.
 func (c *FailoverCounts) figures(all *result.Figures) {
 	if c != nil {
-		all.Row("went to another node", result.Count("moves_ended", "after an ended connection", c.Ended),
-			result.Count("moves_refused", "a refusal", c.Refused), result.Count("moves_silent", "a silence", c.Silent))
+		all.Row("failovers", result.Count("moves_ended", "on disconnect", c.Ended),
+			result.Count("moves_refused", "on error", c.Refused), result.Count("moves_silent", "on timeout", c.Silent))
 	}
 }
 
 // failover moves users to another node when theirs fails. Its goroutines end with ctx.
 type failover struct {
 	nodes   []*Server
-	timeout time.Duration // the least one
+	timeout time.Duration // minimum; each connection adds jitter
 	ctx     context.Context
 	cancel  context.CancelFunc
 
 	// These are used only on the event loop.
-	links map[*userConn]struct{} // open ones
+	links map[*userConn]struct{} // open connections
 	moves FailoverCounts
 
-	mu      sync.Mutex // held to add to running, and to cancel
+	mu      sync.Mutex // serializes running.Go and cancel
 	running sync.WaitGroup
 }
 
-// enableFailover lets the users who join from now on change nodes.
+// enableFailover turns on failover for users who connect after the call.
 func (cp *connPool) enableFailover(nodes []*Server, timeout time.Duration) {
 	cp.failover = &failover{nodes: nodes, timeout: timeout, links: map[*userConn]struct{}{}}
 	cp.failover.ctx, cp.failover.cancel = context.WithCancel(context.Background())
@@ -76,13 +77,13 @@ func (f *failover) stop() {
 	f.running.Wait()
 }
 
-// add begins to look after a link.
+// add starts monitoring a connection.
 func (f *failover) add(l *userConn, now int64) {
 	f.links[l] = struct{}{}
 	l.heard, l.timeout = now, f.timeout+rand.N(maxTimeout-f.timeout)
 }
 
-// survives reports whether the user of a link goes on after an error in what they have read.
+// survives reports whether a read error should trigger a failover instead of failing the run.
 func (f *failover) survives(l *userConn, err error) bool {
 	if f == nil || !l.joined {
 		return false
@@ -93,7 +94,7 @@ func (f *failover) survives(l *userConn, err error) bool {
 	return errors.Is(err, simclient.ErrTryAgain) || errors.Is(err, errRead)
 }
 
-// failOver connects the user of a closed link to one of the other nodes.
+// failOver reconnects the user of a closed connection to another node.
 func (cp *connPool) failOver(closed *userConn) {
 	r := cp.failover
 	if closed.why == nil {
@@ -117,7 +118,8 @@ func (cp *connPool) failOver(closed *userConn) {
 	})
 }
 
-// watch closes the links of users who have waited in vain, until the pool is closed. Somebody must have joined.
+// watch starts a goroutine that closes timed-out connections until the pool closes. At least one user must
+// be connected.
 func (cp *connPool) watch() {
 	r := cp.failover
 	look := func() {
@@ -138,7 +140,7 @@ func (cp *connPool) watch() {
 			case <-time.After(lookEvery):
 			}
 			if err := cp.do(r.ctx, look); err != nil && r.ctx.Err() == nil {
-				cp.fail(err) // do has taken it from those who wait for it.
+				cp.fail(err) // do consumed the pool's error, so put it back.
 				return
 			}
 		}

@@ -9,13 +9,13 @@ import (
 	"kith/loadtest/result"
 )
 
-// Time adds all times of one kind, in microseconds. They become the figures prefix+"p50" to prefix+"max", and a line in the plot of
-// percentiles. The load's main latency has no prefix.
+// Time adds a latency histogram in microseconds. It produces the metrics prefix+"p50" through prefix+"max"
+// and a line in the percentile chart. The workload's main latency uses an empty prefix.
 func (r *Report) Time(prefix, row string, times *hdrhistogram.Histogram) {
 	r.Latencies = append(r.Latencies, result.Latency{Prefix: prefix, Row: row, Histogram: result.Histogram{Histogram: times}})
 }
 
-// Figures returns all figures of the report. Of a run that has failed, it returns only the counts that show how.
+// Figures returns the report's metrics. For a failed run, it returns only message and error counts.
 func (r *Report) Figures() (all result.Figures) {
 	if r.Rate != nil || r.Sent > 0 {
 		all.Row("messages", result.Count("sent", "sent", r.Sent), result.Count("acked", "acknowledged", r.Acked), result.Count("unknown", "unknown", r.unknown))
@@ -46,7 +46,7 @@ func (r *Report) usageFigures(all *result.Figures) {
 	const cpu, memory = "server CPU", "server memory"
 	all.Row(cpu, result.Cost("cpu_per_message", "per message", result.Known(r.CPUPerMessage), result.Microseconds).AsHeadline("server CPU per message"))
 	if r.CPUPerMessage != nil && r.kernelPerMessage > 0 {
-		all.Row(cpu, result.Cost("kernel_cpu_per_message", "in the kernel", r.kernelPerMessage, result.Microseconds))
+		all.Row(cpu, result.Cost("kernel_cpu_per_message", "kernel", r.kernelPerMessage, result.Microseconds))
 	}
 	all.Row(cpu, result.Cost("cpu_per_delivery", "per delivery", result.Known(r.CPUPerDelivery), result.Microseconds),
 		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).AsHeadline("server CPU per login"))
@@ -63,10 +63,10 @@ func (r *Report) echoFigures(all *result.Figures) {
 		result.Fact("echo_p99", "p99", result.Known(r.Echo.E2EP99Ms), result.Milliseconds),
 		result.Fact("echo_rate", "messages", result.Known(r.Echo.Rate), result.PerSecond),
 		result.Fact("echo_cpu_per_message", "CPU per message", result.Known(r.Echo.CPUPerMessage), result.Microseconds))
-	all.Row("times the echo's p99", result.Cost("p99_to_echo", "", r.Ratio(), result.Times))
+	all.Row("p99 relative to echo", result.Cost("p99_to_echo", "", r.Ratio(), result.Times))
 }
 
-// Result returns the report in the form that all loads share.
+// Result converts the report to the workload-independent format.
 func (r *Report) Result() *result.Result {
 	out := &result.Result{Format: result.Format, Load: r.Parameters.Load, Figures: r.Figures(), Record: r.Record}
 	if r.Failed == "" {
@@ -75,18 +75,18 @@ func (r *Report) Result() *result.Result {
 	return out
 }
 
-// checked says what a load that did not fail has proved.
+// checked describes what a successful run verified.
 func (r *Report) checked() []string {
 	switch {
 	case r.Details != nil:
 		return []string{r.Details.Checked()}
 	case r.Sent > 0 && r.Acked == r.Sent && r.counts().Err() == nil:
-		return []string{"Each message has reached all its receivers, once and in order."}
+		return []string{"Every message was delivered to all recipients exactly once and in order."}
 	}
 	return nil
 }
 
-// WriteJSON writes the report for other programs: the keys of its result, and its own.
+// WriteJSON writes one JSON object with the fields of both the report and its Result.
 func (r *Report) WriteJSON(out io.Writer) error {
 	shared, own := r.Result(), *r
 	own.Record = shared.Record
@@ -98,7 +98,7 @@ func (r *Report) WriteJSON(out io.Writer) error {
 	}{shared.Format, shared.Load, shared.Figures, &own})
 }
 
-// WriteTable writes the report for people. If colour is set, faults are red.
+// WriteTable writes the report as a text table, optionally highlighting errors in red.
 func (r *Report) WriteTable(out io.Writer, colour bool) error {
 	return r.Result().WriteTable(out, colour)
 }

@@ -10,22 +10,21 @@ import (
 )
 
 const (
-	// ReadConversations is how many conversations are read back. 8, spread evenly: a
-	// fault in the log would affect many conversations.
+	// ReadConversations is the number of conversations whose history is verified. A small, evenly spaced
+	// sample is enough, because a bug in the log would affect many conversations.
 	ReadConversations = 8
-	// readEvents is how many events of each conversation are read at most: the last
-	// ones.
+	// readEvents limits verification to the most recent events of a conversation.
 	readEvents = 5_000
-	// readPage is the page size. Every profile allows it.
+	// readPage is a page size that every policy profile allows.
 	readPage = 100
-	// readTimeout bounds reading one conversation.
+	// readTimeout limits the time to read one conversation.
 	readTimeout = time.Minute
 )
 
-// readBack compares the history of some conversations with what was sent, on each node that is running.
+// readBack verifies the history of a sample of conversations on every reachable node.
 func (l *load) readBack(ctx context.Context) error {
 	step := max(1, len(l.all)/ReadConversations)
-	shown := l.plan.Progress.Stage("reading back", len(l.all)/step)
+	shown := l.plan.Progress.Stage("verifying history", len(l.all)/step)
 	nodes := l.server.reachable(ctx)
 	for i := 0; i < len(l.all); i += step {
 		for _, node := range nodes {
@@ -54,7 +53,8 @@ func (l *load) read(ctx context.Context, node *Server, c *simclient.Conversation
 	})
 }
 
-// CompareHistory compares the last messages of a conversation, or all, with the pages of its history.
+// CompareHistory pages through c's history with read and compares it with the sent messages. Unless all is
+// set, it checks only the last 5,000 events.
 func CompareHistory(c *simclient.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
 	low, high := c.Checker.Span()
 	if low == 0 {
@@ -73,7 +73,7 @@ func CompareHistory(c *simclient.Conversation, all bool, read func(*pb.HistoryRe
 		for _, e := range page.Events {
 			body := &pb.MessageSent{}
 			if err := body.UnmarshalVT(e.Body); err != nil {
-				return fmt.Errorf("event %d of conversation %d cannot be read: %w", e.Seq, c.ID(), err)
+				return fmt.Errorf("decode event %d of conversation %d: %w", e.Seq, c.ID(), err)
 			}
 			if err := reading.Message(e.Seq, []byte(body.Content.GetText().GetText())); err != nil {
 				return err

@@ -8,19 +8,16 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// firstPart determines when an idle load measures the server's memory for the first
-// time: after a third of the connections. What the server allocates once, for the first
-// connections, is then not counted.
+// The memory baseline is taken after 1/firstPart of the connections, which excludes the server's one-time
+// allocations.
 const firstPart = 3
 
-// Idle connects silent users. It divides the growth of the server's memory between the
-// first third of the connections and all of them by their number. After each part it
-// waits for the warm-up. If the load has started the server itself, all users connect
-// once before, and the server is restarted: what it stores about a new user is not part
-// of the cost of a connection.
+// Idle measures server memory per idle connection, from the growth between the first third of the
+// connections and all of them. It waits for Plan.Warmup before each reading. With a spawned server, it
+// first registers all users and restarts the server, to exclude the cost of creating users.
 func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if p.Connections < firstPart {
-		return nil, exit.Errorf(exit.Usage, "%d connections are too few to measure the memory of one", p.Connections)
+		return nil, exit.Errorf(exit.Usage, "%d connections are too few to measure memory per connection", p.Connections)
 	}
 	if err := CheckConnectionLimit(p.Connections); err != nil {
 		return nil, err
@@ -73,14 +70,14 @@ func registerUsers(ctx context.Context, s *Server, p Plan) error {
 		return err
 	}
 	people := l.idleUsers()
-	err = l.pool.join(ctx, s, people, p.Progress.Stage("introducing", len(people)))
+	err = l.pool.join(ctx, s, people, p.Progress.Stage("creating users", len(people)))
 	if err := errors.Join(err, l.pool.close()); err != nil {
 		return err
 	}
 	return s.Restart(ctx)
 }
 
-// idleUsers returns all users. Their scripts only connect.
+// idleUsers returns users that connect and do nothing else.
 func (l *load) idleUsers() (people []*simclient.User) {
 	for i := range l.plan.Connections {
 		alone := simclient.NewConversation(l.rules, i, []string{UserName(i)}).Users[0]
@@ -92,7 +89,7 @@ func (l *load) idleUsers() (people []*simclient.User) {
 
 // connectIdle connects users, waits until the server is idle, and measures.
 func (l *load) connectIdle(ctx context.Context, people []*simclient.User) (m snapshot, err error) {
-	if err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people))); err != nil {
+	if err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("ramping up", len(people))); err != nil {
 		return m, err
 	}
 	if err := l.wait(ctx, l.plan.Warmup, l.plan.Progress.Running("waiting", l.plan.Warmup, nil)); err != nil {

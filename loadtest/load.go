@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Stragglers is how long to wait for the last messages.
+	// Stragglers is how long a run waits for in-flight messages after it stops sending.
 	Stragglers = 30 * time.Second
 	// WatchedAbove is the largest group whose members receive its events without a
 	// subscription.
@@ -34,18 +34,18 @@ type load struct {
 	pool       *connPool
 	rules      *simclient.Config
 	all        []*simclient.Conversation
-	tasks      []periodicTask // of an open loop that does more than let all senders write
-	population *population    // nil if each person has one conversation, and stays
+	tasks      []periodicTask // custom open-loop tasks; nil means only send messages
+	population *population    // nil if each user has one conversation and stays connected
 
 	through atomic.Uint64
 	drained bool
 	over    bool // used only on the event loop
 }
 
-// newLoad starts a pool without users.
+// newLoad validates the message size and returns a load with an empty connection pool.
 func newLoad(s *Server, p Plan, senders int) (*load, error) {
 	if p.Size < oracle.MinTextBytes || p.Size > MaxSize {
-		return nil, exit.Errorf(exit.Usage, "a message cannot have %d bytes: it needs at least %d to be recognized again, and at most %d are allowed", p.Size, oracle.MinTextBytes, MaxSize)
+		return nil, exit.Errorf(exit.Usage, "invalid message size %d: --size must be between %d and %d bytes", p.Size, oracle.MinTextBytes, MaxSize)
 	}
 	l := &load{plan: p, server: s}
 	var err error
@@ -60,15 +60,14 @@ func newLoad(s *Server, p Plan, senders int) (*load, error) {
 	return l, nil
 }
 
-// MaxSize is the longest text of a load's messages, in bytes. 4,096: every profile
-// allows it.
+// MaxSize is the maximum message text size in bytes. Every policy profile allows this size.
 const MaxSize = 4096
 
-// MaxInFlight bounds the messages in flight of one sender. 256: with more, a load would
-// mostly measure its own queue.
+// MaxInFlight limits in-flight messages per sender. Above it, a test would mostly measure its own
+// queueing.
 const MaxInFlight = 256
 
-// Direct measures users who write to each other in pairs.
+// Direct measures direct messaging between pairs of users.
 func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	l, err := newDirect(s, p)
 	if err != nil {
@@ -79,7 +78,7 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 
 func newDirect(s *Server, p Plan) (*load, error) {
 	if p.Users < 2 || p.Users%2 != 0 {
-		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and at least 2", p.Users)
+		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", p.Users)
 	}
 	if err := CheckConnectionLimit(p.Users); err != nil {
 		return nil, err
@@ -93,7 +92,7 @@ func newDirect(s *Server, p Plan) (*load, error) {
 	}
 	if s.Token != nil { // An echo server has no users and needs no scripts.
 		for _, c := range l.all {
-			for _, p := range c.Users { // Both open it, because a stranger can send only a request.
+			for _, p := range c.Users { // Both users open the chat, or it would be a message request.
 				p.Script = []simclient.Step{l.connect(), openDirect}
 			}
 		}
@@ -104,7 +103,7 @@ func newDirect(s *Server, p Plan) (*load, error) {
 // UserName returns the name of the nth user.
 func UserName(n int) string { return fmt.Sprintf("%s%05d", UserPrefix, n) }
 
-// UserPrefix begins the name of each user.
+// UserPrefix is the prefix of every simulated user's name.
 const UserPrefix = "load-"
 
 // connect is the step that connects with a token.
@@ -138,7 +137,7 @@ var openDirect = simclient.Step{
 // Group measures one group in which some members send and all receive.
 func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Members < 2 || p.Senders < 1 || p.Senders > min(p.Members, oracle.MaxSenders) {
-		return nil, exit.Errorf(exit.Usage, "%d senders and %d members are not possible: there must be at least two members and one sender, and at most all members, but not more than %d, can send",
+		return nil, exit.Errorf(exit.Usage, "invalid group of %d senders and %d members: --members must be at least 2, and --senders between 1 and --members (at most %d)",
 			p.Senders, p.Members, oracle.MaxSenders)
 	}
 	if err := CheckConnectionLimit(p.Members); err != nil {
@@ -150,7 +149,7 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	}
 	id, err := createAndJoinGroup(ctx, s, p, names)
 	if err != nil {
-		return nil, fmt.Errorf("make a group of %d: %w", p.Members, err)
+		return nil, fmt.Errorf("create a group of %d: %w", p.Members, err)
 	}
 	l, err := newLoad(s, p, p.Senders)
 	if err != nil {
@@ -180,15 +179,15 @@ var subscribe = simclient.Step{
 	Fine: alreadySubscribed,
 }
 
-// alreadySubscribed is the error code for a channel that the user already receives:
-// members who joined while the group was small do.
+// alreadySubscribed is the Centrifuge error code for a duplicate subscription. Members who joined while
+// the group was small are subscribed automatically.
 const alreadySubscribed = 105
 
 // createAndJoinGroup creates a group and makes all users join it. They disconnect at once, so that
 // they do not receive the events of others joining.
 func createAndJoinGroup(ctx context.Context, s *Server, p Plan, names []string) (group uint64, err error) {
 	if s.Peer != nil {
-		return 0, nil // It makes its group when it prepares.
+		return 0, nil // Peer.Prepare creates the group.
 	}
 	l, err := newLoad(s, p, p.Senders)
 	if err != nil {
@@ -211,7 +210,7 @@ var joinGroup = simclient.Step{Frame: func(p *simclient.User, id uint32) ([]byte
 	return p.Codec().Call(id, "Groups.Join", &pb.JoinRequest{ConversationId: p.Conversation().ID()})
 }}
 
-// createGroup creates a group that everybody may join.
+// createGroup creates a group that anyone can join.
 func createGroup(ctx context.Context, s *Server, owner, run string) (group uint64, err error) {
 	c, err := Dial(ctx, s, owner)
 	if err != nil {
@@ -241,12 +240,11 @@ type snapshot struct {
 	at     time.Time
 	usage  Usage
 	counts oracle.Counts
-	times  *simclient.Times // since the previous mark
+	times  *simclient.Times // since the previous snapshot
 
-	schedule *ScheduleReport // only in the last mark of an open loop
+	schedule *ScheduleReport // set only in an open loop's final snapshot
 }
 
-// snapshot records the current state of the load.
 func (l *load) snapshot(ctx context.Context) (m snapshot, err error) {
 	if m.usage, err = l.server.usageOfAll(ctx); err != nil {
 		return m, err
@@ -293,7 +291,7 @@ func (l *load) users() (all []*simclient.User) {
 	return all
 }
 
-// connectAll connects all users. In a cluster they stay connected to some node from then on.
+// connectAll connects all users, and enables failover if the server is a cluster.
 func (l *load) connectAll(ctx context.Context) error {
 	if l.population != nil {
 		if err := l.population.connect(ctx); err != nil {
@@ -309,7 +307,7 @@ func (l *load) connectAll(ctx context.Context) error {
 	if err := l.server.prepare(ctx, people); err != nil {
 		return err
 	}
-	err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people)))
+	err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("ramping up", len(people)))
 	if err == nil && l.server.Others != nil {
 		l.pool.watch()
 	}
@@ -319,8 +317,7 @@ func (l *load) connectAll(ctx context.Context) error {
 	return err
 }
 
-// drive starts the messages. It returns the marks at the beginning and at the end of
-// the measurement.
+// drive starts sending and returns snapshots from the start and end of the measurement.
 func (l *load) drive(ctx context.Context) (before, after snapshot, err error) {
 	if l.rules.Open {
 		s := l.beginSchedule(ctx)
@@ -363,7 +360,7 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after snapshot
 		l.plan.onMeasure()
 	}
 	profiled := make(chan error, 1)
-	go func() { // Until the profile is complete; the end of drive waits for it.
+	go func() {
 		if l.plan.Profile == "" {
 			profiled <- nil
 			return
@@ -389,7 +386,7 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after snapshot
 // ShowEvery is how often the progress is updated.
 const ShowEvery = 200 * time.Millisecond
 
-// wait lets the load run for a while.
+// wait blocks for d or until the load fails, calling shown periodically.
 func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	over := time.NewTimer(d)
 	defer over.Stop()
@@ -409,10 +406,10 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	}
 }
 
-// askEvery is how often await asks.
+// askEvery is the polling interval of await.
 const askEvery = 10 * time.Millisecond
 
-// await asks a function on the event loop until it says true, or until the timeout is over.
+// await polls reached on the event loop until it returns true or the timeout expires.
 func (l *load) await(ctx context.Context, timeout time.Duration, reached func() bool) (ok bool, err error) {
 	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
 		if err = l.pool.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {
@@ -421,7 +418,7 @@ func (l *load) await(ctx context.Context, timeout time.Duration, reached func() 
 	}
 }
 
-// drain stops sending and waits for the messages in flight, unless it has done so before.
+// drain stops sending and waits for in-flight messages. It is idempotent.
 func (l *load) drain(ctx context.Context) error {
 	if l.drained {
 		return nil
@@ -435,7 +432,7 @@ func (l *load) drain(ctx context.Context) error {
 	return err
 }
 
-// settle drains the load. The oracle counts the messages that are still missing then.
+// settle drains the load and adds the oracle's final counts to r.
 func (l *load) settle(ctx context.Context, r *Report) error {
 	if err := l.drain(ctx); err != nil {
 		return err
@@ -454,24 +451,24 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 // deliveryError is a failure that the oracle found. It takes precedence over later server failures.
 type deliveryError struct{ error }
 
-// verdict returns an error if messages were lost, duplicated or reordered, or have no answer.
+// verdict returns an error if any message was lost, duplicated, reordered or unacknowledged.
 func (r *Report) verdict() error {
 	if err := r.counts().Err(); err != nil {
 		return fmt.Errorf("%w\n  %s", deliveryError{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
-		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, Stragglers)
+		return exit.Errorf(exit.Server, "%d messages were not acknowledged within %v", r.Sent-r.Acked, Stragglers)
 	}
 	return nil
 }
 
-// verdict is that of the report, and of the history.
+// verdict checks the report's counts and then verifies the stored history.
 func (l *load) verdict(ctx context.Context, r *Report) error {
 	if err := r.verdict(); err != nil || l.server.URL == "" {
 		return err
 	}
 	if err := l.readBack(ctx); err != nil {
-		return fmt.Errorf("the history is not what was sent: %w", err)
+		return fmt.Errorf("history verification failed: %w", err)
 	}
 	return nil
 }

@@ -15,18 +15,19 @@ import (
 )
 
 const (
-	// MaxNodes bounds the nodes of a cluster for a load with messages: as many as can vote.
+	// MaxNodes is the largest cluster for messaging workloads. It equals the maximum number of voters.
 	MaxNodes = 5
-	// MaxFleet bounds the nodes that only hold sockets: as many as a cluster can have.
+	// MaxFleet is the largest cluster for the sockets workload. It equals the maximum cluster size.
 	MaxFleet = 16
-	// growTimeout bounds the wait until all of them serve.
+	// growTimeout limits the wait for all nodes to become ready.
 	growTimeout = 3 * time.Minute
 )
 
 // nodes returns all nodes of the server's cluster, or the single server.
 func (s *Server) nodes() []*Server { return append([]*Server{s}, s.Others...) }
 
-// reachable returns the nodes that take connections, or else the first one, so that its error is seen.
+// reachable returns the nodes that accept connections. If none does, it returns the first node so that the
+// caller reports its error.
 func (s *Server) reachable(ctx context.Context) []*Server {
 	if s.Others == nil {
 		return s.nodes()
@@ -43,7 +44,8 @@ func (s *Server) reachable(ctx context.Context) []*Server {
 	return all
 }
 
-// usageOfAll adds up what all nodes have used. It is zero if one of several does not say.
+// usageOfAll sums the usage of all nodes. In a cluster, it returns zero if any node's usage is
+// unavailable.
 func (s *Server) usageOfAll(ctx context.Context) (sum Usage, err error) {
 	for _, n := range s.nodes() {
 		u, err := n.Usage(ctx)
@@ -58,11 +60,11 @@ func (s *Server) usageOfAll(ctx context.Context) (sum Usage, err error) {
 	return sum, nil
 }
 
-// profileAll saves the profile of the first node in a file, and those of the others in file.2, file.3 and so on.
+// profileAll profiles all nodes concurrently, and writes the profiles to file, file.2, file.3 and so on.
 func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) error {
 	results := make(chan error, len(s.Others))
 	for i, n := range s.Others {
-		go func() { results <- n.Profile(ctx, fmt.Sprint(file, ".", i+2), d) }() // It is waited for below.
+		go func() { results <- n.Profile(ctx, fmt.Sprint(file, ".", i+2), d) }()
 	}
 	err := s.Profile(ctx, file, d)
 	for range s.Others {
@@ -71,9 +73,9 @@ func (s *Server) profileAll(ctx context.Context, file string, d time.Duration) e
 	return err
 }
 
-// Cluster asks a node for something that `kith cluster` does.
+// Cluster calls the admin API behind `kith cluster` and decodes the response into answer.
 func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answer any) error {
-	text, _ := json.Marshal(what) // It cannot fail.
+	text, _ := json.Marshal(what) // Encoding this struct cannot fail.
 	text, err := s.request(ctx, http.MethodPost, "/admin/cluster/do", bytes.NewReader(text), 0)
 	if err != nil {
 		return err
@@ -81,13 +83,15 @@ func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answe
 	return json.Unmarshal(text, answer)
 }
 
-// IsClusterHealthy reports whether a node's cluster has a leader and a number of nodes, which all serve. Of an even number, one has no vote.
+// IsClusterHealthy reports whether the cluster has a leader, the given number of ready nodes, and the full
+// fault tolerance for its size.
 func IsClusterHealthy(s cluster.Status, nodes int) bool {
 	return s.Leader != "" && len(s.Nodes) == nodes && s.Spare >= (min(nodes, MaxNodes)-1)/2 &&
 		!slices.ContainsFunc(s.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready })
 }
 
-// Grow makes the server the leader of a cluster. Each further node is started by spawn, with some more settings.
+// Grow turns the server into the leader of a cluster of the given size. It calls spawn with the join
+// settings of each new node, and waits until the cluster is healthy.
 func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...string) (*Child, error)) error {
 	const anyPort = "127.0.0.1:0"
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
@@ -105,7 +109,7 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 	}
 	for s := (cluster.Status{}); !IsClusterHealthy(s, nodes); time.Sleep(ShowEvery) {
 		if err := c.Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
-			return fmt.Errorf("wait until %d nodes serve: %w", nodes, err)
+			return fmt.Errorf("wait for %d nodes to be ready: %w", nodes, err)
 		}
 	}
 	return nil

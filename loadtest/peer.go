@@ -7,27 +7,28 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// A Peer is a server that is not Kith. Direct, Group and Idle can measure one, with the codec simclient.Echo. bench/peers has them.
+// A Peer is a third-party server that Direct, Group and Idle can measure, using the codec simclient.Echo.
+// The implementations are in bench/peers.
 type Peer interface {
-	// Prepare makes the accounts and the groups of people, and tells each of them what to speak. It is not measured.
+	// Prepare creates accounts and groups, and sets each user's protocol. It is not measured.
 	Prepare(ctx context.Context, people []*simclient.User) error
-	// Usage returns what all of its processes have used.
+	// Usage returns the combined resource usage of the server's processes.
 	Usage() (Usage, error)
 }
 
-// prepare lets a peer prepare for people.
+// prepare calls Peer.Prepare if s is a third-party server.
 func (s *Server) prepare(ctx context.Context, people []*simclient.User) error {
 	if s.Peer == nil {
 		return nil
 	}
 	if err := s.Peer.Prepare(ctx, people); err != nil {
-		return fmt.Errorf("prepare the server for %d people: %w", len(people), err)
+		return fmt.Errorf("prepare the server for %d users: %w", len(people), err)
 	}
 	return nil
 }
 
-// peerRetries is how often somebody connects again if a peer drops their login, as its own clients would. WuKongIM drops some of each
-// burst. Kith has to take all at the first try.
+// peerRetries is how many times a dropped login is retried on a third-party server, as its own clients
+// would do. WuKongIM drops some logins in every burst. Kith gets no retries.
 const peerRetries = 5
 
 func (s *Server) moreLogins() int {

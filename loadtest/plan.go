@@ -12,59 +12,59 @@ import (
 	"kith/loadtest/slo"
 )
 
-// A Plan describes a load.
+// A Plan configures a load test. Each workload uses a subset of the fields.
 type Plan struct {
-	Kind        string        // as the report names it
-	Users       int           // for a direct load; there are half as many pairs. For one of people nearby: all who are shown
-	Members     int           // of the group, all online; or of the tribe
-	Online      int           // of the tribe's members
-	Posts       int           // whose cost is measured, and as many messages and comments
-	Comments    int           // a minute, in the busy thread
+	Kind        string        // workload name
+	Users       int           // number of simulated users
+	Members     int           // group or tribe size
+	Online      int           // tribe: online members
+	Posts       int           // tribe: posts, messages and comments to measure (each)
+	Comments    int           // tribe: comments per minute in the busy thread
 	Senders     int           // members who send
-	Connections int           // for an idle load
-	InFlight    int           // per sender
-	Size        int           // bytes of text, or of a document
-	Images      bool          // for a load with files: they are images, not documents
-	Width       int           // of these, in pixels
-	Stored      int           // files that are uploaded first
-	Cities      int           // for a load of people nearby
-	Stadium     int           // of its users, those who are in one cell
-	Finds       int           // lists that it asks for, of each kind
-	Moves       int           // people who move
-	Messages    int           // for a load of search
-	Chats       int           // in which they are
-	Logs        []string      // files of IRC with their texts
-	Searches    int           // of each kind
-	Pieces      int           // of a long answer of an assistant
-	Pace        time.Duration // between two of them, or two bursts of a steady load
-	Dialogs     int           // of each person who is notified, or who returns
-	Rate        int           // messages a second of an open loop, or 0 for a closed one; for notifications, receivers a second
-	Hasty       bool          // an open loop does not wait long for a server that is behind
-	Churn       int           // people who leave each second
-	Away        time.Duration // how long they stay away, or are cut off
-	Bystanders  int           // of a storm
-	Rounds      int           // of logins
-	Reads       float64       // for each message of a day
-	Typing      float64       // the same
-	History     float64       // the same
-	Dir         string        // below which its store is; empty for the folder for temporary files
-	InMemory    bool          // its store's files are in memory
-	CacheBytes  int64         // of its store
+	Connections int           // idle connections
+	InFlight    int           // in-flight messages per sender
+	Size        int           // message or document size in bytes
+	Images      bool          // files: send images instead of documents
+	Width       int           // files: image width in pixels
+	Stored      int           // files: number of files to preload
+	Cities      int           // nearby: number of cities
+	Stadium     int           // nearby: users crowded into one cell
+	Finds       int           // nearby: queries per location type
+	Moves       int           // nearby: users who move
+	Messages    int           // search: messages to index
+	Chats       int           // search: conversations that hold the messages
+	Logs        []string      // search: IRC logs that supply the text
+	Searches    int           // search: queries per query type
+	Pieces      int           // assistant: chunks per long response
+	Pace        time.Duration // interval between chunks, or between Background bursts
+	Dialogs     int           // push, connect: conversations per user
+	Rate        int           // messages (push: recipients) per second; 0 means closed loop
+	Hasty       bool          // wait only briefly for an open loop's backlog to drain
+	Churn       int           // disconnects per second
+	Away        time.Duration // how long a disconnected user stays offline
+	Bystanders  int           // storm: users who stay connected
+	Rounds      int           // connect: login rounds
+	Reads       float64       // day: read receipts per message
+	Typing      float64       // day: typing indicators per message
+	History     float64       // day: history requests per message
+	Dir         string        // parent of the store's directory; empty means os.TempDir
+	InMemory    bool          // keep the store in memory
+	CacheBytes  int64         // store cache size
 	Duration    time.Duration
-	Warmup      time.Duration // before the measurement
+	Warmup      time.Duration
 	Codec       simclient.Codec
-	Objective   slo.Objective // what must hold
-	Profile     string        // file for a profile of the server (CPU, or memory for an idle load); empty for none
+	Objective   slo.Objective // SLO that the run must meet
+	Profile     string        // optional output file for a server CPU profile (idle: heap profile)
 	Progress    *Progress     // nil for no progress
 
-	timeout   time.Duration // with a silent node of a cluster, at least; 0: the usual one
-	firstUser int           // the number of the first user of this process
-	readAll   bool          // the whole history is read back
-	maxLate   time.Duration // replaces hopeless in tests, unless it is 0
-	onMeasure func()        // tells a test that the measurement has begun; may be nil
+	timeout   time.Duration // minimum failover timeout; 0 means defaultTimeout
+	firstUser int           // index of this worker's first user
+	readAll   bool          // verify the full history
+	maxLate   time.Duration // overrides the schedule lag limit in tests
+	onMeasure func()        // optional test hook, called when the measurement starts
 }
 
-// Parameters are the settings of the load.
+// Parameters is the JSON form of a Plan's settings.
 type Parameters struct {
 	Load        string  `json:"load"`
 	Nodes       int     `json:"nodes,omitempty"`
@@ -77,7 +77,7 @@ type Parameters struct {
 	Connections int     `json:"connections,omitempty"`
 	InFlight    int     `json:"inflight,omitempty"`
 	SizeBytes   int     `json:"size_bytes,omitempty"`
-	Width       int     `json:"width,omitempty"` // of images
+	Width       int     `json:"width,omitempty"` // image width in pixels
 	Stored      int     `json:"stored,omitempty"`
 	Cities      int     `json:"cities,omitempty"`
 	Stadium     int     `json:"stadium,omitempty"`
@@ -102,7 +102,6 @@ type Parameters struct {
 	WarmupS     float64 `json:"warmup_s"`
 }
 
-// parameters returns the settings of a plan.
 func (p Plan) parameters() Parameters {
 	out := Parameters{
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
@@ -122,7 +121,7 @@ func (p Plan) parameters() Parameters {
 	return out
 }
 
-// String returns the first line of a load's output.
+// String summarizes the plan for the first line of output.
 func (p Plan) String() string {
 	q := p.parameters()
 	var parts []string
@@ -172,21 +171,21 @@ func (p Plan) String() string {
 	return fmt.Sprintf("%s [%s]", p.Kind, strings.Join(parts, " "))
 }
 
-// settings returns the parameters in the order of their fields, and with the names of their flags. It reads their JSON, so that a new
-// one needs no code here.
+// settings lists the parameters in field order under their flag names. It works from their JSON encoding,
+// so new fields are included automatically.
 func (p Parameters) settings() (all []result.Setting) {
-	text, _ := json.Marshal(p) // It cannot fail.
+	text, _ := json.Marshal(p) // Encoding this struct cannot fail.
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	for _, err := d.Token(); err == nil && d.More(); {
-		key, _ := d.Token() // Likewise.
+		key, _ := d.Token() // The JSON is valid.
 		var value any
 		err = d.Decode(&value)
 		s := result.Setting{Name: fmt.Sprint(key), Value: fmt.Sprint(value)}
 		if value == true {
-			s.Value = "yes" // Like a flag.
+			s.Value = "yes" // Match the format of boolean flags.
 		}
-		for suffix, unit := range map[string]string{"_s": " s", "_bytes": " B", "_a_minute": " a minute"} {
+		for suffix, unit := range map[string]string{"_s": " s", "_bytes": " B", "_a_minute": " per minute"} {
 			if name, ok := strings.CutSuffix(s.Name, suffix); ok {
 				s = result.Setting{Name: name, Value: s.Value + unit}
 			}

@@ -20,20 +20,16 @@ import (
 )
 
 const (
-	// MaxConnections bounds the connections of one process. 19,000: machines commonly
-	// allow 20,000 file descriptors, and there are 28,000 local ports.
+	// MaxConnections limits connections per process. It stays below the common limits of 20,000 file
+	// descriptors and 28,000 ephemeral ports.
 	MaxConnections = 19_000
-	// spareFiles is how many file descriptors are needed besides those of the
-	// connections: one more while each connection is made, pipes, the event loop,
-	// requests to the server.
+	// spareFiles reserves file descriptors for dialing, pipes, the event loop and HTTP requests.
 	spareFiles = 100
-	// maxJoining is how many users connect at the same time. 128: enough to keep a
-	// server busy that needs 0.1 ms to verify a token, and few enough that none waits
-	// long.
-	maxJoining = 128
-	// dialTimeout bounds connecting one user.
+	// maxJoining limits concurrent logins. It is enough to saturate a server that verifies a token in 0.1
+	// ms, without causing long queues.
+	maxJoining  = 128
 	dialTimeout = 10 * time.Second
-	// JoinTimeout bounds the script of one user.
+	// JoinTimeout limits how long a user's setup script may take.
 	JoinTimeout = 30 * time.Second
 )
 
@@ -43,15 +39,15 @@ type connPool struct {
 	client *gnet.Client
 	leave  bool           // users disconnect when their scripts are done
 	joined chan struct{}  // one value for each user whose script is done
-	again  chan *userConn // those whose login a peer has dropped
+	again  chan *userConn // logins to retry after a Peer dropped them
 	failed chan error     // the first error
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
 
-	closing     func()                  // is called before the event loop ends; may be nil
-	failover    *failover               // nil: a connection that ends is an error
-	reconnector *reconnector            // nil: nobody leaves and comes back
-	logins      *hdrhistogram.Histogram // of those who join, from before they connect; nil if that is not measured
+	closing     func()                  // optional hook, called before the event loop stops
+	failover    *failover               // if nil, a closed connection fails the run
+	reconnector *reconnector            // nil if users never reconnect
+	logins      *hdrhistogram.Histogram // login latency including the dial; nil if not measured
 }
 
 // userConn is one user's connection.
@@ -61,25 +57,25 @@ type userConn struct {
 	joined bool
 	tls    *tlsloop.Conn // nil without TLS
 	left   []byte        // decrypted bytes of an incomplete message
-	dialed int64         // when its user began to join
-	tries  int           // how often its user may still connect again if the login is dropped
+	dialed int64         // when dialing started
+	tries  int           // remaining login retries
 
-	// These are for a pool whose people come and go.
-	gone    bool              // its user has left
-	attempt *reconnectAttempt // nil unless its user is coming back
+	// Used by the reconnector.
+	gone    bool              // the user disconnected on purpose
+	attempt *reconnectAttempt // non-nil while reconnecting
 
-	// These are for a pool that roams.
+	// Used for failover.
 	node      int
-	heard     int64         // when something has last come, or nothing was expected
-	timeout   time.Duration // with a silent node
-	why       *uint64       // the count of the reason for which it is closed; nil: the server has done that
-	failsOver bool          // a write may fail: then the link is closed, and its user goes on
+	heard     int64         // when the connection last received data or was idle
+	timeout   time.Duration // how long to wait for an unresponsive node
+	why       *uint64       // counter for the close reason; nil if the server closed it
+	failsOver bool          // a write error triggers failover instead of failing the run
 }
 
-// errRead is in the errors of a connection that is broken.
+// errRead marks errors from reading a broken connection.
 var errRead = errors.New("read")
 
-// Write implements talk.Link.
+// Write implements simclient.Link.
 func (c *userConn) Write(b []byte) (err error) {
 	if c.tls != nil {
 		_, err = c.tls.Write(b)
@@ -93,7 +89,7 @@ func (c *userConn) Write(b []byte) (err error) {
 	return err
 }
 
-// read passes what has arrived to the user.
+// read passes the received bytes to the user.
 func (c *userConn) read() error {
 	if c.tls != nil {
 		return c.decrypt()
@@ -110,7 +106,7 @@ func (c *userConn) read() error {
 	return err
 }
 
-// decrypt is read for TLS connections.
+// decrypt is the TLS variant of read.
 func (c *userConn) decrypt() error {
 	for {
 		var err error
@@ -127,7 +123,7 @@ func (c *userConn) decrypt() error {
 		c.left = c.left[:copy(c.left, c.left[n:])]
 	}
 	if len(c.left) == 0 {
-		c.left = nil // Most users are silent.
+		c.left = nil // Free the buffer, since most connections are idle.
 	}
 	return nil
 }
@@ -140,26 +136,27 @@ func newConnPool() (*connPool, error) {
 	return f, err
 }
 
-// CheckConnectionLimit returns an error if this process cannot make that many connections.
+// CheckConnectionLimit returns an error if connections is negative, or exceeds MaxConnections or the open
+// file limit.
 func CheckConnectionLimit(connections int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return fmt.Errorf("read the limit of open files: %w", err)
+		return fmt.Errorf("read the open file limit: %w", err)
 	}
 	switch {
 	case connections < 0:
-		return exit.Errorf(exit.Usage, "a load cannot have %d connections", connections)
+		return exit.Errorf(exit.Usage, "invalid number of connections: %d", connections)
 	case connections > MaxConnections:
-		return exit.Errorf(exit.Machine, "%d connections are too many for one process, which can make %d: it would run out of file descriptors and local ports; "+
-			"direct and idle can use several, with --processes", connections, MaxConnections)
+		return exit.Errorf(exit.Machine, "%d connections are too many for one process (limit: %d), which would run out of file descriptors and local ports; "+
+			"use --processes with the direct and idle workloads", connections, MaxConnections)
 	case uint64(connections)+spareFiles > limit.Cur:
-		return exit.Errorf(exit.Machine, "%d connections and %d other files are too many for this process, which may open %d: raise the limit (ulimit -n)",
+		return exit.Errorf(exit.Machine, "%d connections plus %d other files exceed the open file limit of %d; raise it with ulimit -n",
 			connections, spareFiles, limit.Cur)
 	}
 	return nil
 }
 
-// join connects users and returns when all of their scripts are done. Neighbours get different nodes.
+// join connects users to the nodes round-robin and waits for their setup scripts to finish.
 func (cp *connPool) join(ctx context.Context, s *Server, people []*simclient.User, shown func(done int)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -180,7 +177,7 @@ func (cp *connPool) join(ctx context.Context, s *Server, people []*simclient.Use
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-timeout.C:
-			return exit.Errorf(exit.Server, "no user could connect for %v; %d of %d are connected", JoinTimeout, done, len(people))
+			return exit.Errorf(exit.Server, "ramp-up made no progress for %v; %d of %d users are connected", JoinTimeout, done, len(people))
 		}
 	}
 	for i, p := range people {
@@ -202,7 +199,7 @@ func (cp *connPool) join(ctx context.Context, s *Server, people []*simclient.Use
 	return nil
 }
 
-// enroll connects a link to a node, and passes it to the event loop.
+// enroll dials node and registers the connection with the event loop.
 func (cp *connPool) enroll(ctx context.Context, node *Server, l *userConn) error {
 	dial := node.dial
 	if dial == nil {
@@ -219,7 +216,7 @@ func (cp *connPool) enroll(ctx context.Context, node *Server, l *userConn) error
 		}
 	}
 	if node.HelloAfter > 0 {
-		time.AfterFunc(node.HelloAfter, func() { // Others connect meanwhile.
+		time.AfterFunc(node.HelloAfter, func() { // Do not block other dials.
 			if _, err := cp.client.EnrollContext(conn, l); err != nil {
 				cp.fail(err)
 			}
@@ -238,7 +235,7 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 // error, the function is not running.
 func (cp *connPool) do(ctx context.Context, what func()) error {
 	done := make(chan struct{})
-	var begun atomic.Bool // also set when do gives up
+	var begun atomic.Bool // also set on cancellation, to skip the function
 	if cp.loop == nil {
 		return errors.New("no user is connected")
 	}
@@ -265,7 +262,7 @@ func (cp *connPool) do(ctx context.Context, what func()) error {
 	return err
 }
 
-// close ends all connections.
+// close closes all connections and stops the event loop.
 func (cp *connPool) close() error {
 	if cp.closing != nil {
 		cp.closing()
@@ -281,7 +278,7 @@ func (cp *connPool) close() error {
 
 func (cp *connPool) now() int64 { return int64(time.Since(cp.epoch)) }
 
-// fail ends the load. Only the first error counts.
+// fail aborts the run. Only the first error is kept.
 func (cp *connPool) fail(err error) gnet.Action {
 	select {
 	case cp.failed <- err:
@@ -361,7 +358,7 @@ func (cp *connPool) OnClose(c gnet.Conn, err error) gnet.Action {
 	}
 	if !l.joined && l.tries > 0 {
 		l.user.Disconnected()
-		cp.again <- l // The channel has space for all who are joining.
+		cp.again <- l // Never blocks: the capacity is maxJoining.
 		return gnet.None
 	}
 	if l.failsOver && l.joined {
@@ -371,5 +368,5 @@ func (cp *connPool) OnClose(c gnet.Conn, err error) gnet.Action {
 	if err == nil {
 		err = net.ErrClosed
 	}
-	return cp.fail(exit.Errorf(exit.Server, "the connection of %s ended: %w", l.user.Name, err))
+	return cp.fail(exit.Errorf(exit.Server, "%s was disconnected: %w", l.user.Name, err))
 }

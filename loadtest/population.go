@@ -17,20 +17,20 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// returnTimeout bounds the wait for those who come back. It is the longest time that a histogram holds.
+// returnTimeout limits the wait for reconnecting users. It equals the histograms' maximum value.
 const returnTimeout = time.Minute
 
 // population is a load whose users have several conversations per connection, and may reconnect.
 // Each run creates new users, so conversations do not accumulate.
 type population struct {
 	*load
-	hosts []*simclient.User // by their number; each has a connection
+	hosts []*simclient.User // the connection owners, by user index
 
 	// These are used only on the event loop.
-	away  []*simclient.User // in the order in which they have left; they are not on their way back
+	away  []*simclient.User // offline users not yet reconnecting, oldest first
 	calls []result.Latency
 
-	during func(context.Context) error // the measurement lasts until it returns, at least; may be nil
+	during func(context.Context) error // optional; runs during the measurement and may extend it
 }
 
 // newPopulation starts a load without conversations.
@@ -47,8 +47,8 @@ func newPopulation(s *Server, p Plan, people int) (*population, error) {
 	return l.population, nil
 }
 
-// addConversation adds a conversation of people with these numbers: a direct one of two, or else a group. Its rules are those of the load with
-// the changes that a function makes. Without any, all members write.
+// addConversation adds a conversation between the users with the given indexes: direct for two users,
+// otherwise a group. By default all members send; change, if not nil, adjusts the configuration.
 func (pop *population) addConversation(members []int, change func(*simclient.Config)) *simclient.Conversation {
 	rules, names := *pop.rules, make([]string, len(members))
 	if rules.Senders = len(members); change != nil {
@@ -73,7 +73,7 @@ func (pop *population) name(n int) string {
 	return fmt.Sprintf("%s%s-%05d", UserPrefix, pop.rules.Run, n)
 }
 
-// span returns the numbers from one up to, and without, another.
+// span returns the integers in [from, to).
 func span(from, to int) (numbers []int) {
 	for n := from; n < to; n++ {
 		numbers = append(numbers, n)
@@ -81,7 +81,7 @@ func span(from, to int) (numbers []int) {
 	return numbers
 }
 
-// run makes the conversations, and then runs the load.
+// run provisions the conversations and runs the load.
 func (pop *population) run(ctx context.Context) (*Report, error) {
 	if err := pop.provision(ctx); err != nil {
 		return nil, errors.Join(err, pop.pool.close())
@@ -89,11 +89,11 @@ func (pop *population) run(ctx context.Context) (*Report, error) {
 	return pop.load.run(ctx)
 }
 
-// provision makes the people and their conversations at the server, on connections of their own. First each conversation is begun by its
-// first member, and then the others join.
+// provision creates the users and conversations on the server, using temporary connections. The first
+// member creates each conversation, and then the remaining members join.
 func (pop *population) provision(ctx context.Context) error {
 	for _, p := range pop.hosts {
-		token, err := pop.server.Token(p.Name) // Not later: many would need the load's processor at the same moment.
+		token, err := pop.server.Token(p.Name) // Sign now to avoid a CPU spike during mass reconnects.
 		if err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func (pop *population) provision(ctx context.Context) error {
 			return p.Codec().Connect(id, token, p.Positions()...)
 		}}}
 	}
-	if err := pop.runSetupSteps(ctx, "making chats", pop.createSteps); err != nil {
-		return fmt.Errorf("make the conversations: %w", err)
+	if err := pop.runSetupSteps(ctx, "creating chats", pop.createSteps); err != nil {
+		return fmt.Errorf("create conversations: %w", err)
 	}
 	if err := pop.runSetupSteps(ctx, "joining chats", pop.joinSteps); err != nil {
 		return fmt.Errorf("join the conversations: %w", err)
@@ -110,7 +110,7 @@ func (pop *population) provision(ctx context.Context) error {
 	return nil
 }
 
-// runSetupSteps lets everybody connect, take some steps for each of their conversations, and disconnect.
+// runSetupSteps connects every user, runs steps for each of their conversations, and disconnects.
 func (pop *population) runSetupSteps(ctx context.Context, stage string, steps func(member *simclient.User) []simclient.Step) error {
 	l, err := newLoad(pop.server, pop.plan, 0)
 	if err != nil {
@@ -149,7 +149,8 @@ func (pop *population) createSteps(member *simclient.User) []simclient.Step {
 	}}
 }
 
-// joinSteps also lets the second of a pair greet the first, so that the conversation has a message.
+// joinSteps returns the steps that join member's conversation. In a pair, they also send a greeting so
+// that the conversation is not empty.
 func (pop *population) joinSteps(member *simclient.User) []simclient.Step {
 	one := member.Conversation()
 	switch {
@@ -163,7 +164,7 @@ func (pop *population) joinSteps(member *simclient.User) []simclient.Step {
 	}}}
 }
 
-// as returns a step that somebody else takes in the place of a person.
+// as binds s to p, so that another User can run the step on p's behalf.
 func as(p *simclient.User, s simclient.Step) simclient.Step {
 	out := simclient.Step{Frame: func(_ *simclient.User, id uint32) ([]byte, error) { return s.Frame(p, id) }}
 	if s.Reply != nil {
@@ -172,39 +173,40 @@ func as(p *simclient.User, s simclient.Step) simclient.Step {
 	return out
 }
 
-// connect connects everybody, and waits until they have a position in each conversation: a list of chats learns of one a moment
-// after its reply, and without a position nobody could recover.
+// connect connects all users and waits until they have a position in every conversation. Chat lists update
+// asynchronously, and recovery requires a position.
 func (pop *population) connect(ctx context.Context) error {
-	if err := pop.pool.join(ctx, pop.server, pop.hosts, pop.plan.Progress.Stage("connecting", len(pop.hosts))); err != nil {
+	if err := pop.pool.join(ctx, pop.server, pop.hosts, pop.plan.Progress.Stage("ramping up", len(pop.hosts))); err != nil {
 		return err
 	}
 	people := slices.DeleteFunc(pop.users(), func(p *simclient.User) bool { return p.Channel() == "" })
-	return pop.expect(ctx, "have not been told of one of their conversations", func() int {
+	return pop.expect(ctx, "are still missing a conversation", func() int {
 		people = slices.DeleteFunc(people, func(p *simclient.User) bool { return p.Position() != nil })
 		return len(people)
 	})
 }
 
-var errNotAll = errors.New("it is too slow, or hangs")
+var errNotAll = errors.New("the server is too slow or unresponsive")
 
-// expect waits until a function on the event loop counts nobody any more. Its error says what those whom it counts do.
+// expect polls count on the event loop until it returns zero. On timeout, the error reads "N users
+// <what>".
 func (pop *population) expect(ctx context.Context, what string, count func() int) error {
 	n := 0
 	ok, err := pop.await(ctx, returnTimeout, func() bool { n = count(); return n == 0 })
 	if err == nil && !ok {
-		return exit.Errorf(exit.Server, "%w: after %v, %d people %s", errNotAll, returnTimeout, n, what)
+		return exit.Errorf(exit.Server, "%w: after %v, %d users %s", errNotAll, returnTimeout, n, what)
 	}
 	return err
 }
 
-// histogramFor returns the histogram for a kind of call.
+// histogramFor registers and returns a latency histogram for one type of call.
 func (pop *population) histogramFor(prefix, row string) *hdrhistogram.Histogram {
 	times := simclient.NewHistogram()
 	pop.calls = append(pop.calls, result.Latency{Prefix: prefix, Row: row, Histogram: result.Histogram{Histogram: times}})
 	return times
 }
 
-// onMeasureStart is called on the event loop when the measurement begins. The population may be nil, as in the next two methods.
+// onMeasureStart discards the warm-up statistics. It runs on the event loop. pop may be nil.
 func (pop *population) onMeasureStart() {
 	if pop == nil {
 		return
@@ -216,8 +218,8 @@ func (pop *population) onMeasureStart() {
 	pop.pool.reconnector.retries = 0
 }
 
-// awaitScheduled waits for all that the schedule has begun. Then it brings back those who are away, without measuring them, so that the oracle
-// can see that they have missed nothing.
+// awaitScheduled waits for the scheduled reconnects. It then reconnects the remaining offline users,
+// unmeasured, so that the oracle can verify their recovery. pop may be nil.
 func (pop *population) awaitScheduled(ctx context.Context) error {
 	if pop == nil {
 		return nil
@@ -227,7 +229,7 @@ func (pop *population) awaitScheduled(ctx context.Context) error {
 		return err
 	}
 	if err := pop.pool.do(ctx, func() {
-		pop.calls = append(pop.calls, result.Latency{Prefix: "back_", Row: "back and recovered after", Histogram: result.Histogram{Histogram: comings.back}})
+		pop.calls = append(pop.calls, result.Latency{Prefix: "back_", Row: "recovery time", Histogram: result.Histogram{Histogram: comings.back}})
 		comings.back = simclient.NewHistogram()
 		pop.reconnectAll()
 	}); err != nil {
@@ -236,11 +238,11 @@ func (pop *population) awaitScheduled(ctx context.Context) error {
 	return pop.awaitBack(ctx, func(int) {})
 }
 
-// awaitBack waits until all who are on their way back have caught up, and shows their number meanwhile. Whoever is connected in the end,
-// but has not caught up, has lost messages.
+// awaitBack waits until all reconnecting users have caught up, reporting progress to shown. A user who is
+// connected but still behind at the timeout has lost messages.
 func (pop *population) awaitBack(ctx context.Context, shown func(missing int)) error {
 	comings := pop.pool.reconnector
-	late := pop.expect(ctx, "could not connect again", func() int {
+	late := pop.expect(ctx, "could not reconnect", func() int {
 		shown(comings.missing - len(pop.away))
 		return comings.missing - len(pop.away)
 	})
@@ -249,7 +251,7 @@ func (pop *population) awaitBack(ctx context.Context, shown func(missing int)) e
 	}
 	behind := 0
 	if err := pop.pool.do(ctx, func() {
-		late = fmt.Errorf("%w; it has turned somebody away %d times", late, comings.retries)
+		late = fmt.Errorf("%w; the server rejected %d attempts", late, comings.retries)
 		for p, l := range comings.links {
 			if l.attempt != nil && p.Ready() {
 				behind++
@@ -258,10 +260,10 @@ func (pop *population) awaitBack(ctx context.Context, shown func(missing int)) e
 	}); err != nil || behind == 0 {
 		return cmp.Or(err, late)
 	}
-	return exit.Errorf(exit.Wrong, "%d people are back, but after %v they still lack messages that were written while they were away", behind, returnTimeout)
+	return exit.Errorf(exit.Wrong, "%d users reconnected, but after %v are still missing messages sent while they were offline", behind, returnTimeout)
 }
 
-// reconnectAll lets all come back who are away.
+// reconnectAll reconnects all offline users.
 func (pop *population) reconnectAll() {
 	now := pop.pool.now()
 	for _, p := range pop.away {
@@ -270,13 +272,13 @@ func (pop *population) reconnectAll() {
 	pop.away = nil
 }
 
-// addTo waits for the last calls, and adds the population's own figures to a report.
+// addTo waits for pending calls and adds the call and reconnect metrics to r. pop may be nil.
 func (pop *population) addTo(ctx context.Context, r *Report) error {
 	if pop == nil {
 		return nil
 	}
 	busy := slices.Clone(pop.hosts)
-	if err := pop.expect(ctx, "have no answer to a call", func() int {
+	if err := pop.expect(ctx, "are still waiting for a response", func() int {
 		busy = slices.DeleteFunc(busy, func(p *simclient.User) bool { return !p.Busy() })
 		return len(busy)
 	}); err != nil {
@@ -287,13 +289,13 @@ func (pop *population) addTo(ctx context.Context, r *Report) error {
 			r.Time(l.Prefix, l.Row, l.Histogram.Histogram)
 		}
 		if back := pop.calls[len(pop.calls)-1].Histogram.Count(); back > 0 {
-			r.More.Row("people who came back", result.Count("returns", "", back), result.Cost("retries", "turned away", float64(pop.pool.reconnector.retries), result.Things))
-			r.Checked = append(r.Checked, "Whoever came back has recovered every message, once and in order.")
+			r.More.Row("reconnects", result.Count("returns", "", back), result.Cost("retries", "rejected attempts", float64(pop.pool.reconnector.retries), result.Things))
+			r.Checked = append(r.Checked, "Every reconnected user recovered all missed messages exactly once and in order.")
 		}
 	})
 }
 
-// textOf returns a change of the rules that makes texts a part of their usual length, within the limits.
+// textOf returns an option that multiplies the message size by part, clamped to the valid range.
 func textOf(part float64) func(*simclient.Config) {
 	return func(r *simclient.Config) {
 		r.TextBytes = min(max(int(part*float64(r.TextBytes)), oracle.MinTextBytes), MaxSize)

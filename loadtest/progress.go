@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Progress shows the progress of a load on one line of a terminal, and tells its phases to a Recorder. A nil Progress does
-// neither.
+// Progress draws a progress bar on a terminal and reports phase changes to a Recorder. A nil Progress does
+// nothing.
 type Progress struct {
-	Out      io.Writer // nil: it shows nothing
+	Out      io.Writer // nil disables the bar
 	Recorder *Recorder // may be nil
 	last     time.Time
 }
@@ -30,7 +30,7 @@ func (p *Progress) draw(what string, part float64, detail string) {
 	fmt.Fprintf(p.Out, "\r\033[K%-18s [%s%s] %3.0f%%  %s", what, strings.Repeat("=", full), strings.Repeat(" ", barWidth-full), 100*part, detail)
 }
 
-// Stage returns a function that shows how many of n are done.
+// Stage starts a phase of n items, and returns a function that updates the bar.
 func (p *Progress) Stage(what string, n int) func(done int) {
 	p.recorder().begin(what)
 	return func(done int) {
@@ -41,8 +41,8 @@ func (p *Progress) Stage(what string, n int) func(done int) {
 	}
 }
 
-// Running returns a function that shows how much of d has passed and, if through is not
-// nil, the rate of messages.
+// Running starts a phase of duration d, and returns a function that updates the bar. If through is not
+// nil, the bar also shows throughput.
 func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64) func() {
 	p.recorder().begin(what)
 	began, before := time.Now(), uint64(0)
@@ -61,10 +61,10 @@ func (p *Progress) Running(what string, d time.Duration, through *atomic.Uint64)
 	}
 }
 
-// Watch tells the Recorder the server of a plan.
+// Watch makes the plan's Recorder monitor s.
 func (p Plan) Watch(ctx context.Context, s *Server) { p.Progress.recorder().Watch(ctx, s, p.Kind) }
 
-// Unrecorded returns a Progress that only shows, for a load beside the one that is reported.
+// Unrecorded returns a Progress without a Recorder, for auxiliary runs.
 func (p *Progress) Unrecorded() *Progress {
 	if p == nil {
 		return nil

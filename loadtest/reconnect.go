@@ -14,34 +14,34 @@ import (
 )
 
 const (
-	// dialingAtOnce is how many connections are being made at once. Unlike in pool.join, nobody waits for the login of somebody else.
+	// dialingAtOnce limits concurrent dials. Unlike in connPool.join, concurrent logins are unlimited.
 	dialingAtOnce = 16
-	// firstRetry and lastRetry bound the random pause of somebody whom the server has turned away, which doubles in between.
-	// These are the defaults of the SDKs.
+	// firstRetry and lastRetry are the limits of the jittered exponential backoff after a rejected
+	// reconnect. They match the SDK defaults.
 	firstRetry, lastRetry = 500 * time.Millisecond, 20 * time.Second
 )
 
 // reconnector disconnects and reconnects the users of a connPool. stop ends its goroutines.
 type reconnector struct {
 	pool    *connPool
-	waiting chan *userConn // for a dialer; it has room for everybody
+	waiting chan *userConn // dial queue with capacity for all users
 	cancel  context.CancelFunc
 	dialing sync.WaitGroup
 
 	// These are used only on the event loop.
-	links   map[*simclient.User]*userConn // open ones
-	back    *hdrhistogram.Histogram       // from when somebody wanted to come until they had all that they had missed, in µs
-	missing int                           // people who have left, and have not caught up
+	links   map[*simclient.User]*userConn // open connections
+	back    *hdrhistogram.Histogram       // time from scheduled reconnect to full recovery, in µs
+	missing int                           // users who are offline or still recovering
 	retries int
 }
 
 // reconnectAttempt is one user's attempt to reconnect.
 type reconnectAttempt struct {
 	due   int64
-	pause time.Duration // the longest one before the next try
+	pause time.Duration // maximum backoff before the next retry
 }
 
-// startReconnector must be called before anybody joins.
+// startReconnector must be called before any user connects.
 func (cp *connPool) startReconnector(s *Server, people int) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &reconnector{pool: cp, waiting: make(chan *userConn, people), cancel: cancel, links: map[*simclient.User]*userConn{}, back: simclient.NewHistogram()}
@@ -58,7 +58,7 @@ func (r *reconnector) dial(ctx context.Context, s *Server) {
 			return
 		case l := <-r.waiting:
 			if err := r.pool.enroll(ctx, s, l); err != nil {
-				r.pool.fail(fmt.Errorf("connect %s again: %w", l.user.Name, err))
+				r.pool.fail(fmt.Errorf("reconnect %s: %w", l.user.Name, err))
 			}
 		}
 	}
@@ -69,14 +69,14 @@ func (r *reconnector) stop() {
 	r.dialing.Wait()
 }
 
-// isOnline reports whether somebody is connected and has caught up.
+// isOnline reports whether p is connected and has caught up.
 func (r *reconnector) isOnline(p *simclient.User) bool {
 	l := r.links[p]
 	return l != nil && l.attempt == nil
 }
 
-// leave ends the connection of somebody who is here. It sends a reset, as after a broken network: a polite end would block a
-// local port for a minute.
+// leave disconnects an online user with a TCP reset. A graceful close would hold the local port in
+// TIME_WAIT for a minute.
 func (r *reconnector) leave(p *simclient.User) {
 	l := r.links[p]
 	delete(r.links, p)
@@ -88,12 +88,12 @@ func (r *reconnector) leave(p *simclient.User) {
 	}
 }
 
-// reconnect connects somebody who has left.
+// reconnect queues an offline user for dialing. Recovery time is measured from due.
 func (r *reconnector) reconnect(p *simclient.User, due int64) {
 	r.waiting <- &userConn{user: p, joined: true, attempt: &reconnectAttempt{due: due, pause: firstRetry}}
 }
 
-// onRead is called when somebody who is coming back has read something.
+// onRead records the recovery time once a reconnecting user has caught up.
 func (r *reconnector) onRead(l *userConn) {
 	if l.user.CaughtUp() {
 		simclient.Record(r.back, r.pool.now()-l.attempt.due)
@@ -102,12 +102,12 @@ func (r *reconnector) onRead(l *userConn) {
 	}
 }
 
-// rejected reports whether somebody who is coming back tries again after an error in what they have read.
+// rejected reports whether err is a retryable failure of a reconnect attempt.
 func (c *userConn) rejected(err error) bool {
 	return c.attempt != nil && (errors.Is(err, simclient.ErrTryAgain) || errors.Is(err, errRead))
 }
 
-// retry connects again for somebody whose link was closed before they had caught up.
+// retry schedules another attempt, with backoff, for a connection that closed during recovery.
 func (r *reconnector) retry(closed *userConn) {
 	delete(r.links, closed.user)
 	closed.user.Leave()

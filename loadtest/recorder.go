@@ -11,42 +11,43 @@ import (
 	"kith/loadtest/result"
 )
 
-// A Recorder notes what happens during a run: its phases, each second what the load, the server and the machine do, and who uses the
-// processors. It learns the phases from a Progress, so a load needs no code for it. The methods of a nil Recorder do nothing.
+// A Recorder records a run's phases, CPU contention, and per-second metrics of the load generator, server
+// and machine. Progress reports the phases, so workloads need no recording code. The methods of a nil
+// Recorder do nothing.
 type Recorder struct {
 	began   time.Time
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
 	mu          sync.Mutex                // guards the fields below
-	server      *Server                   // only the load's own goroutine reads it, because a restart changes it
-	nodes       []Server                  // copies of it and its others, from when the phase began
-	scrapes     bool                      // the server's metrics are read
-	local       []int                     // the processes of these nodes, if they are on this machine
-	traffic     *traffic                  // nil while no pool is followed
-	series      map[string]*result.Series // by name; a Label is added to that in allSeries
-	phases      []result.Phase            // the last one is open while its To is 0
-	first, last *machine.Snapshot         // at the beginning, and when the load last said that it is done, while its server still ran
-	opened      *machine.Snapshot         // when the measuring has begun; nil outside it
-	use         machine.CPUUsage          // while it measured
+	server      *Server                   // changes on restart, so only the load's goroutine reads it
+	nodes       []Server                  // copies of the nodes, taken at the start of the phase
+	scrapes     bool                      // whether to scrape the server's metrics
+	local       []int                     // PIDs of the nodes on this machine
+	traffic     *traffic                  // nil until follow is called
+	series      map[string]*result.Series // by name; Label is a suffix for the label in allSeries
+	phases      []result.Phase            // To is 0 for the current phase
+	first, last *machine.Snapshot         // at the start of the run and the end of the last phase
+	opened      *machine.Snapshot         // at the start of the measurement; nil outside it
+	use         machine.CPUUsage          // CPU usage during the measurement
 }
 
 const (
 	// sampleEvery is the time between two points of a series.
 	sampleEvery = time.Second
-	// maxPoints bounds a series, and the phases: a week. All series then have 200 MB.
+	// maxPoints limits the number of phases and of points per series. A week of samples takes 200 MB.
 	maxPoints = 7 * 24 * 3600
 )
 
-// Record begins to record. Finish must be called.
+// Record starts a Recorder. The caller must call Finish.
 func Record() *Recorder {
 	r := &Recorder{first: machine.TakeSnapshot()}
 	r.start(r.sampleTraffic, r.sampler(r.readKernel), r.sampler(readMetrics))
 	return r
 }
 
-// start calls some functions each second. Each has a goroutine, so that a server that hangs does not hide from the others what it does.
-// They end with end.
+// start runs each sampler once per second until end is called. Each has its own goroutine, so an
+// unresponsive server cannot block all sampling.
 func (r *Recorder) start(samplers ...func(context.Context)) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.began, r.stop, r.series = time.Now(), stop, map[string]*result.Series{}
@@ -65,11 +66,11 @@ func (r *Recorder) start(samplers ...func(context.Context)) {
 	}
 }
 
-// undisturbed are the loads whose server is not asked for its metrics each second. An answer costs it 2 ms and leaves
-// garbage, which is much beside a silent connection or a few hundred messages.
+// undisturbed lists the workloads that skip per-second scraping. A scrape allocates memory and costs the
+// server 2 ms of CPU, which would distort these light workloads.
 var undisturbed = []string{"idle", "sockets", "connect", "push", "assistant"}
 
-// Watch names the server of a load. Without one, the server is in this process.
+// Watch sets the server to monitor. By default, the server is assumed to run in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 	if r == nil {
 		return
@@ -77,7 +78,7 @@ func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 	var local []int
 	for _, n := range s.nodes() {
 		if n.PID == 0 && n.Internal != "" {
-			values, _ := n.metrics(ctx, 0, metricStart) // The load says it if the server does not answer.
+			values, _ := n.metrics(ctx, 0, metricStart) // The load itself reports an unreachable server.
 			local = append(local, machine.StartedAt(values[metricStart]))
 		}
 	}
@@ -87,7 +88,7 @@ func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 	r.copyNodes()
 }
 
-// copyNodes needs the lock.
+// copyNodes refreshes r.nodes. r.mu must be held.
 func (r *Recorder) copyNodes() {
 	if r.nodes = nil; r.server == nil {
 		return
@@ -99,7 +100,7 @@ func (r *Recorder) copyNodes() {
 	}
 }
 
-// pids needs the lock.
+// pids returns the nodes' process IDs. r.mu must be held.
 func (r *Recorder) pids() (all []int) {
 	for _, n := range r.nodes {
 		all = append(all, n.PID)
@@ -107,7 +108,7 @@ func (r *Recorder) pids() (all []int) {
 	return all
 }
 
-// begin ends the open phase, and begins one with a name unless that is empty.
+// begin ends the current phase and, unless name is empty, starts a new one.
 func (r *Recorder) begin(name string) {
 	if r == nil {
 		return
@@ -135,7 +136,6 @@ func (r *Recorder) begin(name string) {
 	}
 }
 
-// add adds a point to a series.
 func (r *Recorder) add(name string, at time.Time, value float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -149,7 +149,7 @@ func (r *Recorder) add(name string, at time.Time, value float64) {
 	}
 }
 
-// Finish stops recording, and adds the record to a report, unless that is nil.
+// Finish stops recording and adds the recorded data to report, which may be nil.
 func (r *Recorder) Finish(report *Report) {
 	r.begin("")
 	series := r.end()
@@ -173,7 +173,7 @@ func (r *Recorder) end() (all []result.Series) {
 	r.mu.Lock() // An event loop may still be adding a point.
 	defer r.mu.Unlock()
 	if r.server != nil {
-		delete(r.series, "own_memory") // It is from before the server was known.
+		delete(r.series, "own_memory") // Sampled before Watch was called.
 	}
 	for _, s := range allSeries {
 		if got := r.series[s.Name]; got != nil && len(got.Points) > 0 {

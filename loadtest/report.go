@@ -32,22 +32,22 @@ type Report struct {
 
 	CPUPerMessage      *float64 `json:"server_cpu_us_per_message"`
 	CPUPerDelivery     *float64 `json:"server_cpu_us_per_delivery"`
-	CPUPerLogin        *float64 `json:"server_cpu_us_per_login"` // includes the silent seconds after the login
+	CPUPerLogin        *float64 `json:"server_cpu_us_per_login"` // includes the idle period after login
 	RSS                *uint64  `json:"server_rss_bytes"`
 	BytesPerConnection *float64 `json:"bytes_per_connection"`
 	Fsyncs             *uint64  `json:"fsyncs"`
 
-	Schedule *ScheduleReport `json:"schedule,omitempty"` // only of an open loop
+	Schedule *ScheduleReport `json:"schedule,omitempty"` // open loop only
 
-	Moves *FailoverCounts `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
+	Moves *FailoverCounts `json:"moves,omitempty"` // cluster only
 
-	Details Details `json:"details,omitempty"` // of a load that is not about messages; it has of the above at most the memory
+	Details Details `json:"details,omitempty"` // workload-specific results
 
 	Parameters Parameters `json:"parameters"`
 	Versions   Versions   `json:"versions"`
 	Echo       *Report    `json:"echo,omitempty"` // the same load on a bare echo server, if requested
 
-	// More has the figures that are in no field above. A new load needs only this and Time.
+	// More holds additional metrics. A new workload only needs More and Time.
 	More result.Figures `json:"-"`
 	result.Record
 
@@ -58,11 +58,11 @@ type Report struct {
 	faults           []string
 }
 
-// Details are what only one kind of load finds.
+// Details holds workload-specific results.
 type Details interface {
-	// Figures adds its figures.
+	// Figures adds the workload's metrics to all.
 	Figures(all *result.Figures)
-	// Checked says what a run that has not failed has proved.
+	// Checked describes what a successful run verified.
 	Checked() string
 }
 
@@ -75,7 +75,6 @@ type Versions struct {
 	Cores  int    `json:"cores"`
 }
 
-// versions collects the versions of the server and the machine.
 func versions(ctx context.Context, s *Server) (v Versions, err error) {
 	said, err := s.version(ctx)
 	if err != nil {
@@ -94,14 +93,15 @@ func versions(ctx context.Context, s *Server) (v Versions, err error) {
 	return v, nil
 }
 
-// Report returns a report of the plan on a server, which has no figures but those of its details. These may be nil.
+// Report returns a report that contains only the plan's parameters, the server's versions and details,
+// which may be nil.
 func (p Plan) Report(ctx context.Context, s *Server, details Details) (r *Report, err error) {
 	r = &Report{Parameters: p.parameters(), Details: details}
 	r.Versions, err = versions(ctx, s)
 	return r, err
 }
 
-// newReport calculates the results between two marks.
+// newReport computes the metrics for the interval between two snapshots.
 func newReport(p Plan, before, after snapshot) *Report {
 	r := &Report{Parameters: p.parameters()}
 	if rss := after.usage.RSS; rss > 0 {
@@ -117,8 +117,8 @@ func newReport(p Plan, before, after snapshot) *Report {
 	r.Rate, r.deliveries = &rate, deliveries/seconds
 	r.AckP50Ms, r.AckP99Ms = Quantiles(after.times.Acked)
 	r.E2EP50Ms, r.E2EP99Ms = Quantiles(after.times.Delivered)
-	r.Time("ack_", "acknowledged after", after.times.Acked)
-	r.Time("", "delivered after", after.times.Delivered)
+	r.Time("ack_", "ack latency", after.times.Acked)
+	r.Time("", "delivery latency", after.times.Delivered)
 	if before.usage.RSS == 0 || after.usage.CPU == 0 || messages == 0 || deliveries == 0 {
 		return r
 	}
@@ -133,7 +133,7 @@ func newReport(p Plan, before, after snapshot) *Report {
 	return r
 }
 
-// Micros returns a time in µs.
+// Micros converts d to microseconds.
 func Micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 
 // Quantiles returns the median and the 99th percentile in milliseconds.
@@ -148,7 +148,7 @@ func Quantiles(h *hdrhistogram.Histogram) (p50, p99 *float64) {
 	return at(50), at(99)
 }
 
-// Count adds the counts of a conversation.
+// Count adds c to the report's totals.
 func (r *Report) Count(c oracle.Counts) {
 	r.Sent += c.Sent
 	r.Acked += c.Acked
@@ -159,11 +159,12 @@ func (r *Report) Count(c oracle.Counts) {
 	r.unknown += c.Unknown
 }
 
-// addFailovers adds what is known of a cluster. A node that has ended connections may have begun to count its usage anew.
+// addFailovers adds the cluster size and failover counts. If a node dropped connections, it may have
+// restarted and reset its counters, so the CPU and fsync metrics are discarded.
 func (r *Report) addFailovers(nodes int, m FailoverCounts) {
 	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
 		r.CPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil
-		r.Warnings = append(r.Warnings, "A node has died or has ended connections. Its people went on at the others, and what a message costs is not known.")
+		r.Warnings = append(r.Warnings, "A node crashed or dropped connections. Its users failed over to other nodes, and CPU per message is unavailable.")
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 	"kith/loadtest/result"
 )
 
-// Fail removes all from a report that could be taken for a result. The counts stay, because they show what went wrong.
+// Fail marks the report as failed and removes its performance metrics. It keeps the counts, which show
+// what went wrong.
 func (r *Report) Fail(why error) {
 	*r = Report{
 		Sent: r.Sent, Acked: r.Acked, Delivered: r.Delivered, Lost: r.Lost, Duplicated: r.Duplicated, Reordered: r.Reordered, unknown: r.unknown,
@@ -18,7 +19,8 @@ func (r *Report) Fail(why error) {
 	}
 }
 
-// Failure returns the result of a plan that has ended without a report. It has none of a report's keys: a "lost" of 0 would mislead.
+// Failure returns the result of a run that failed without a report. It omits the counts, because "lost": 0
+// would be misleading.
 func (p Plan) Failure(why error, flags []result.Setting) *result.Result {
 	r := &Report{Parameters: p.parameters()}
 	r.AddContext(flags, "")
@@ -26,8 +28,8 @@ func (p Plan) Failure(why error, flags []result.Setting) *result.Result {
 	return r.Result()
 }
 
-// AddContext adds what somebody needs to repeat the run: its parameters, then those flags that are none of them, the versions and the machine.
-// store is a folder on the disk of the server's store, or empty if that is not known or there is none.
+// AddContext adds the parameters, flags, versions and machine details needed to reproduce the run. store
+// is a directory on the same disk as the server's store, or empty if unknown.
 func (r *Report) AddContext(flags []result.Setting, store string) {
 	r.Settings = slices.Concat(r.Parameters.settings(), r.Settings)
 	for _, f := range flags {
@@ -35,7 +37,7 @@ func (r *Report) AddContext(flags []result.Setting, store string) {
 			r.Settings = append(r.Settings, f)
 		}
 	}
-	const unknown = "not known"
+	const unknown = "unknown"
 	v := r.Versions
 	r.Environment = append([]result.Setting{
 		{Name: "kith", Value: cmp.Or(v.Kith, unknown)}, {Name: "commit", Value: cmp.Or(v.Commit, unknown)}, {Name: "Go", Value: cmp.Or(strings.TrimPrefix(v.Go, "go"), unknown)},
@@ -46,6 +48,6 @@ func (r *Report) AddContext(flags []result.Setting, store string) {
 	disk := machine.Disk(store)
 	r.Environment = append(r.Environment, result.Setting{Name: "store on", Value: cmp.Or(disk, unknown)})
 	if disk == "tmpfs" || disk == "ramfs" {
-		r.Warnings = append(r.Warnings, "The store is in memory ("+disk+"), where an fsync costs nothing. Name a folder on a disk with --dir.")
+		r.Warnings = append(r.Warnings, "The store is in memory ("+disk+"), so fsyncs are free. Use --dir to choose a directory on a disk.")
 	}
 }

@@ -19,30 +19,32 @@ import (
 )
 
 const (
-	// MaxRate bounds the messages a second of an open loop. It is more than one event loop can write.
+	// MaxRate is the maximum open-loop rate in messages per second. It exceeds what one event loop can
+	// send.
 	MaxRate = 2_000_000
-	// minSleep is the least time between two turns of a schedule. 200 µs: a turn costs the load about 10 µs.
+	// minSleep is the minimum interval between scheduler ticks, each of which costs about 10 µs.
 	minSleep = 200 * time.Microsecond
-	// maxSleep lets a schedule notice its end.
+	// maxSleep ensures that the scheduler notices cancellation promptly.
 	maxSleep = 20 * time.Millisecond
-	// maxTurn bounds what one periodic task does in a turn, so that the event loop also reads.
+	// maxTurn limits a task's runs per tick, so that reads are not starved.
 	maxTurn = 2048
-	// punctual is how late the load may be with 99 % of its messages, and still has kept its schedule.
+	// punctual is the highest p99 lag at which the load generator counts as on schedule.
 	punctual = 10 * time.Millisecond
-	// hopeless is how late the load may ever be. After that its figures would say nothing about the server.
+	// hopeless is the lag at which a run is aborted, because its results would no longer reflect the
+	// server.
 	hopeless = 5 * time.Second
-	// catchUp is how long the server gets after the end of the schedule for the messages that still wait in the load.
+	// catchUp is how long the send backlog may take to drain after the schedule ends.
 	catchUp = 10 * time.Second
 )
 
 // periodicTask is an action that is due at a fixed rate.
 type periodicTask struct {
-	rate float64         // a second
+	rate float64         // runs per second
 	do   func(due int64) // runs on the event loop
 	done int64
 }
 
-// A schedule is the open loop: it does what is due, whatever the server does.
+// A schedule drives an open loop: it runs tasks at fixed rates, regardless of the server's response times.
 type schedule struct {
 	pool    *connPool
 	cancel  context.CancelFunc
@@ -52,38 +54,38 @@ type schedule struct {
 	// These are used only on the event loop.
 	tasks []periodicTask
 	begun int64
-	late  *hdrhistogram.Histogram // of the load itself, in µs
+	late  *hdrhistogram.Histogram // load generator lag in µs
 }
 
-// ScheduleReport says how well an open loop was kept.
+// ScheduleReport describes how closely an open loop followed its schedule.
 type ScheduleReport struct {
-	Unsent    int     `json:"unsent"`      // messages that were due, and for which the server never had room
-	LateP99Ms float64 `json:"late_p99_ms"` // of the load process; the latencies include it
+	Unsent    int     `json:"unsent"`      // scheduled messages that never got an in-flight slot
+	LateP99Ms float64 `json:"late_p99_ms"` // load generator lag, which the latencies include
 	LateMaxMs float64 `json:"late_max_ms"`
-	Kept      bool    `json:"kept"` // the load process was punctual
+	Kept      bool    `json:"kept"` // p99 lag was at most 10 ms
 }
 
-// addTo adds it to a report, unless it is nil.
+// addTo adds the schedule metrics to r. s may be nil.
 func (s *ScheduleReport) addTo(r *Report) {
 	if r.Schedule = s; s == nil {
 		return
 	}
-	r.More.Row("open loop", result.Count("due_rate", "due each second", r.Parameters.Rate), result.Faults("unsent", uint64(s.Unsent)))
-	r.More.Row("the load was late by", result.Fact("late_p99", "p99", s.LateP99Ms, result.Milliseconds), result.Fact("late_max", "max", s.LateMaxMs, result.Milliseconds))
+	r.More.Row("open loop", result.Count("due_rate", "target per second", r.Parameters.Rate), result.Faults("unsent", uint64(s.Unsent)))
+	r.More.Row("load generator lag", result.Fact("late_p99", "p99", s.LateP99Ms, result.Milliseconds), result.Fact("late_max", "max", s.LateMaxMs, result.Milliseconds))
 	if !s.Kept {
-		r.Warnings = append(r.Warnings, "The load process could not keep its schedule. The latencies include that, so the server may be faster.")
+		r.Warnings = append(r.Warnings, "The load generator fell behind schedule. Latencies include this lag, so the server may be faster than reported.")
 	}
 }
 
-// err returns an error if the server did not take all messages.
+// err returns an error if any scheduled message could not be sent.
 func (s *ScheduleReport) err() error {
 	if s == nil || s.Unsent == 0 {
 		return nil
 	}
-	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d messages that were due never got one of the places of --inflight", s.Unsent)
+	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d scheduled messages were never sent because the --inflight limit was reached", s.Unsent)
 }
 
-// sendTask returns the periodic task of messages from some people. They take turns, in an order in which neighbours do not follow each other.
+// sendTask returns a task that cycles through senders in a fixed, shuffled order.
 func (l *load) sendTask(rate float64, senders []*simclient.User) periodicTask {
 	order, n := rand.New(rand.NewPCG(1, 1)).Perm(len(senders)), 0
 	return periodicTask{rate: rate, do: func(due int64) {
@@ -92,7 +94,7 @@ func (l *load) sendTask(rate float64, senders []*simclient.User) periodicTask {
 	}}
 }
 
-// write makes a message of a person due.
+// write queues a message from p and sends it if an in-flight slot is free.
 func (l *load) write(p *simclient.User, due int64) {
 	p.Due(due)
 	if err := p.Conversation().Send(); err != nil {
@@ -100,7 +102,8 @@ func (l *load) write(p *simclient.User, due int64) {
 	}
 }
 
-// beginSchedule starts the load's periodic tasks. Without any, all senders write at the plan's rate. stop must be called.
+// beginSchedule starts the load's periodic tasks. The default task sends messages at Plan.Rate. The caller
+// must call stop.
 func (l *load) beginSchedule(ctx context.Context) *schedule {
 	s := &schedule{pool: l.pool, maxLate: cmp.Or(l.plan.maxLate, hopeless), tasks: l.tasks, begun: l.pool.now(), late: simclient.NewHistogram()}
 	if s.tasks == nil {
@@ -111,7 +114,7 @@ func (l *load) beginSchedule(ctx context.Context) *schedule {
 		s.tasks = []periodicTask{l.sendTask(float64(l.plan.Rate), senders)}
 	}
 	ctx, s.cancel = context.WithCancel(ctx)
-	s.pacing.Go(func() { s.pace(ctx) }) // It ends with stop.
+	s.pacing.Go(func() { s.pace(ctx) })
 	return s
 }
 
@@ -121,7 +124,7 @@ func (s *schedule) pace(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.pool.do(ctx, turn); err != nil {
 			if !errors.Is(err, context.Cause(ctx)) {
-				s.pool.fail(err) // do has taken it from those who wait for it.
+				s.pool.fail(err) // do consumed the pool's error, so put it back.
 			}
 			return
 		}
@@ -131,13 +134,14 @@ func (s *schedule) pace(ctx context.Context) {
 	}
 }
 
-// preciseSleep sleeps in the kernel. time.Sleep is up to a millisecond late, which would be in every latency.
+// preciseSleep sleeps with select(2). time.Sleep can overshoot by a millisecond, which would inflate every
+// latency.
 func preciseSleep(d time.Duration) {
 	limit := unix.NsecToTimeval(int64(d))
-	_, _ = unix.Select(0, nil, nil, nil, &limit) // A signal only ends it early.
+	_, _ = unix.Select(0, nil, nil, nil, &limit) // An early wakeup by a signal is harmless.
 }
 
-// runDue does what is due, and returns when the next thing is.
+// runDue runs the tasks that are due and returns the next due time.
 func (s *schedule) runDue() (next int64) {
 	next = math.MaxInt64
 	begun := s.pool.now()
@@ -149,7 +153,7 @@ func (s *schedule) runDue() (next int64) {
 		for n := 0; n < maxTurn && s.due(b) <= begun; n++ {
 			late := time.Duration(s.pool.now() - s.due(b))
 			if late > s.maxLate {
-				s.pool.fail(exit.Errorf(exit.Process, "the load process is more than %v behind its schedule, so it cannot measure the server: lower the rate, or give it more processor time", s.maxLate))
+				s.pool.fail(exit.Errorf(exit.Process, "the load generator is more than %v behind schedule; lower --rate or give it more CPU", s.maxLate))
 				return next
 			}
 			simclient.Record(s.late, int64(late))
@@ -170,12 +174,12 @@ func (s *schedule) stop() {
 	s.pacing.Wait()
 }
 
-// endSchedule stops the schedule, and waits for all that was due. Its latencies are added to the last mark: otherwise a stall
-// at the end would not be seen.
+// endSchedule stops the schedule and drains its messages. It adds their latencies to last, so that a stall
+// at the end of the run is not missed.
 func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) error {
 	s.stop()
 	l.plan.Progress.Clear()
-	if err := l.pool.do(ctx, func() { s.runDue() }); err != nil { // For what has become due since the last one.
+	if err := l.pool.do(ctx, func() { s.runDue() }); err != nil { // Run one final tick.
 		return err
 	}
 	if err := l.population.awaitScheduled(ctx); err != nil {

@@ -16,25 +16,25 @@ import (
 	"kith/loadtest/result"
 )
 
-// allSeries are the series that a Recorder can make, in the order of their plots.
+// allSeries lists the series that a Recorder can produce, in chart order.
 var allSeries = []result.Series{
-	{Name: "rate", Plot: "Messages a second", Label: "acknowledged", Unit: result.PerSecond},
-	{Name: "p50", Plot: "Time until delivery", Label: "p50", Unit: result.Milliseconds},
-	{Name: "p99", Plot: "Time until delivery", Label: "p99", Unit: result.Milliseconds},
-	{Name: "max", Plot: "Time until delivery", Label: "max", Unit: result.Milliseconds},
-	{Name: "delivery_rate", Plot: "Deliveries a second", Label: "to all but the sender", Unit: result.PerSecond},
-	{Name: "server_cores", Plot: "Cores in use", Label: "server", Unit: result.Cores},
-	{Name: "load_cores", Plot: "Cores in use", Label: "load process", Unit: result.Cores},
-	{Name: "machine_cores", Plot: "Cores in use", Label: "whole machine", Unit: result.Cores},
-	{Name: "memory", Plot: "Memory of the server", Label: "resident", Unit: result.Bytes},
-	{Name: "heap", Plot: "Memory of the server", Label: "heap", Unit: result.Bytes},
-	{Name: "own_memory", Plot: "Memory of the server", Label: "with the load, in one process", Unit: result.Bytes},
-	{Name: "gc_rate", Plot: "Garbage collections a second", Label: "collections", Unit: result.PerSecond},
-	{Name: "gc_pause", Plot: "Pauses to collect garbage", Label: "pauses in each second", Unit: result.Milliseconds},
-	{Name: "fsync_rate", Plot: "Fsyncs a second", Label: "fsyncs", Unit: result.PerSecond},
-	{Name: "fsync_time", Plot: "Time of an fsync", Label: "mean", Unit: result.Milliseconds},
-	{Name: "calls_waiting", Plot: "Queues of the server", Label: "calls"},
-	{Name: "tells_waiting", Plot: "Queues of the server", Label: "tells"},
+	{Name: "rate", Plot: "Throughput", Label: "acknowledged", Unit: result.PerSecond},
+	{Name: "p50", Plot: "Delivery latency", Label: "p50", Unit: result.Milliseconds},
+	{Name: "p99", Plot: "Delivery latency", Label: "p99", Unit: result.Milliseconds},
+	{Name: "max", Plot: "Delivery latency", Label: "max", Unit: result.Milliseconds},
+	{Name: "delivery_rate", Plot: "Deliveries per second", Label: "excluding the sender", Unit: result.PerSecond},
+	{Name: "server_cores", Plot: "CPU usage", Label: "server", Unit: result.Cores},
+	{Name: "load_cores", Plot: "CPU usage", Label: "load generator", Unit: result.Cores},
+	{Name: "machine_cores", Plot: "CPU usage", Label: "whole machine", Unit: result.Cores},
+	{Name: "memory", Plot: "Server memory", Label: "resident", Unit: result.Bytes},
+	{Name: "heap", Plot: "Server memory", Label: "heap", Unit: result.Bytes},
+	{Name: "own_memory", Plot: "Server memory", Label: "including load generator", Unit: result.Bytes},
+	{Name: "gc_rate", Plot: "GC cycles per second", Label: "collections", Unit: result.PerSecond},
+	{Name: "gc_pause", Plot: "GC pauses", Label: "pause time per second", Unit: result.Milliseconds},
+	{Name: "fsync_rate", Plot: "Fsyncs per second", Label: "fsyncs", Unit: result.PerSecond},
+	{Name: "fsync_time", Plot: "Fsync latency", Label: "mean", Unit: result.Milliseconds},
+	{Name: "calls_waiting", Plot: "Server queue depth", Label: "calls"},
+	{Name: "tells_waiting", Plot: "Server queue depth", Label: "tells"},
 	{Name: "connections", Plot: "Connections", Label: "open"},
 }
 
@@ -56,8 +56,8 @@ type metricSample struct {
 	gauges, counters map[string]float64
 }
 
-// sampler returns a function that takes a reading, and adds its levels and the growth of its counters each second. A reading may fail,
-// and a counter may fall after a restart: then there is no point.
+// sampler returns a function that calls read and records gauge values and per-second counter rates. It
+// skips a point if the read fails or a counter was reset.
 func (r *Recorder) sampler(read func(context.Context, []Server, bool) metricSample) func(context.Context) {
 	var before metricSample
 	return func(ctx context.Context) {
@@ -66,7 +66,7 @@ func (r *Recorder) sampler(read func(context.Context, []Server, bool) metricSamp
 		r.mu.Unlock()
 		now := read(ctx, nodes, scrapes)
 		seconds := now.at.Sub(before.at).Seconds()
-		if seconds < sampleEvery.Seconds()/2 { // A tick that has waited for a slow reading.
+		if seconds < sampleEvery.Seconds()/2 { // This tick was queued behind a slow read.
 			return
 		}
 		for name, level := range now.gauges {
@@ -87,7 +87,7 @@ func (r *Recorder) sampler(read func(context.Context, []Server, bool) metricSamp
 	}
 }
 
-// readKernel reads what costs the server nothing.
+// readKernel samples CPU and memory from the kernel, at no cost to the server.
 func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricSample {
 	now := metricSample{time.Now(), map[string]float64{}, map[string]float64{}}
 	if t, err := machine.ReadTimes(); err == nil {
@@ -106,7 +106,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricS
 		if n.Internal = ""; n.PID == 0 && n.Peer == nil {
 			return now
 		}
-		u, err := n.Usage(context.Background()) // Without Internal it does not wait.
+		u, err := n.Usage(context.Background()) // Does not block, since Internal is empty.
 		if err != nil {
 			return now
 		}
@@ -118,7 +118,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricS
 	return now
 }
 
-// readMetrics asks all nodes, and adds up what they say.
+// readMetrics scrapes all nodes and sums their metrics.
 func readMetrics(ctx context.Context, nodes []Server, scrapes bool) metricSample {
 	sum := map[string]float64{}
 	for _, n := range nodes {
@@ -155,17 +155,17 @@ func readMetrics(ctx context.Context, nodes []Server, scrapes bool) metricSample
 	return now
 }
 
-// A traffic is the messages of a load whose users are connected.
+// traffic samples the throughput and latency of a running load.
 type traffic struct {
-	mu   sync.Mutex // guards load, and is held while its event loop is woken: a loop that is closed must not be
-	load *load      // nil when it has ended
+	mu   sync.Mutex // guards load, and prevents waking a closed event loop
+	load *load      // nil after the pool closes
 
 	// These are used only on the event loop.
 	at     time.Time
 	counts oracle.Counts
 }
 
-// follow records the messages of a load until its pool closes. Somebody must be connected, and nothing be sent yet.
+// follow samples l's traffic until its pool closes. Call it after connecting and before sending.
 func (r *Recorder) follow(l *load) {
 	if r == nil {
 		return
@@ -181,7 +181,8 @@ func (r *Recorder) follow(l *load) {
 	r.traffic = t
 }
 
-// sampleTraffic does not use pool.do, which would take the load's error from it.
+// sampleTraffic schedules a sample on the event loop. It avoids connPool.do, which would consume the
+// pool's error.
 func (r *Recorder) sampleTraffic(ctx context.Context) {
 	r.mu.Lock()
 	t := r.traffic
@@ -192,7 +193,7 @@ func (r *Recorder) sampleTraffic(ctx context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if l := t.load; l != nil {
-		_ = l.pool.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error { // If it fails, the load does too.
+		_ = l.pool.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error { // The load reports event loop failures.
 			t.sample(r, l)
 			return nil
 		}))

@@ -11,8 +11,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"kith/actors/entity"
 )
 
 // A table may have a block that cannot be read or whose content has changed. That is not a
@@ -26,9 +24,6 @@ type readError struct {
 
 func (e readError) Error() string { return e.path + " cannot be read: " + e.err.Error() }
 func (e readError) Unwrap() error { return e.err }
-
-// errDamagedRows is the error that a client gets when it requests damaged rows.
-var errDamagedRows = entity.Errorf(entity.Damaged, "this data is damaged on the server's disk; the operator has been informed")
 
 // isDamage reports whether an error was caused by a damaged table.
 func isDamage(err error) bool {
@@ -50,7 +45,7 @@ func damagedFile(err error) string {
 // wrapReadError wraps the error of a reader.
 func wrapReadError(doing string, err error) error {
 	if isDamage(err) {
-		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, errDamagedRows, err)
+		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, errDataCorrupted, err)
 	}
 	return fmt.Errorf("storage: %s: %w", doing, err)
 }

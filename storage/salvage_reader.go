@@ -48,7 +48,7 @@ func (g measuredGap) has(key []byte, reverse bool) bool {
 // Get implements entity.Reader.
 func (a *skipReader) Get(key []byte) ([]byte, bool, error) {
 	val, ok, err := a.view.Get(key)
-	if errors.Is(err, errDamagedRows) {
+	if errors.Is(err, errDataCorrupted) {
 		return nil, false, nil // The scan of the whole store reports it.
 	}
 	return val, ok, err
@@ -66,7 +66,7 @@ func (a *skipReader) Scan(lower, upper []byte, reverse bool, yield func(key, val
 			last = append([]byte(nil), key...)
 			return yield(key, val)
 		})
-		if !errors.Is(err, errDamagedRows) {
+		if !errors.Is(err, errDataCorrupted) {
 			return err
 		}
 		next, skipErr := a.nextReadable(last, reverse)

@@ -122,7 +122,7 @@ func (n *Node) Compare() (ComparisonResult, error) {
 			return c, nil
 		}
 	}
-	return ComparisonResult{}, errStopping
+	return ComparisonResult{}, entity.ErrServerStopping
 }
 
 func (g *group) comparisonResult(from uint64) (c ComparisonResult, done bool) {

@@ -66,7 +66,7 @@ func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
 	out.Router, out.Number, out.Awaited = n.ID.Router, n.ID.Number, n.TellsPending
 	out.Cost = []uint64{uint64(r.Rows), uint64(r.Bytes), uint64(r.Written), uint64(r.Effects), uint64(r.Took)}
 	if r.Err != nil {
-		out.Refused, out.Code, out.Message = true, uint32(r.Err.Code), r.Err.Msg
+		out.Error = r.Err.Proto()
 	} else if r.Reply != nil {
 		out.Reply, err = r.Reply.(entity.Message).MarshalVT()
 	}
@@ -114,9 +114,7 @@ func decodeResult(n *host.CallResult, out *pb.PeerOutcome) {
 	copy(cost[:], out.Cost)
 	n.ID, n.TellsPending = host.CallID{Router: out.Router, Number: out.Number}, out.Awaited
 	n.Result = entity.Result{Rows: int(cost[0]), Bytes: int(cost[1]), Written: int(cost[2]), Effects: int(cost[3]), Took: time.Duration(cost[4])}
-	if out.Refused {
-		n.Result.Err = &entity.Error{Code: entity.Code(out.Code), Msg: out.Message}
-	}
+	n.Result.Err = entity.ErrorFromProto(out.Error)
 }
 
 // A write is its kind, its key with a length, and for two kinds more bytes with a length. A message for each would cost

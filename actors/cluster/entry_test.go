@@ -82,7 +82,7 @@ func FuzzEntry(f *testing.F) {
 	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
 	f.Add(encoded(f, &entry{writes: everyKindOfWrite, compare: []uint32{1}}))
 	f.Add(encoded(f, &entry{membership: &membership{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
-	f.Add(encoded(f, &entry{results: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: errOverloaded}}}}}))
+	f.Add(encoded(f, &entry{results: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: entity.ErrServerOverloaded}}}}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		first, err := decodeEntry(data, registry, ownRouter)
 		if err != nil {

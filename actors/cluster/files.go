@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"kith/actors/entity"
 	"kith/storage/objects"
 )
 
@@ -46,7 +45,7 @@ func (f *Files) Serve(uploads Uploads) {
 		f.node.routes.HandleFunc(pattern+"/{name...}", func(w http.ResponseWriter, r *http.Request) {
 			switch err := do(w, r, r.PathValue("name")); {
 			case errors.Is(err, objects.ErrNotFound) || errors.Is(err, os.ErrNotExist):
-				refuse(w, http.StatusNotFound, entity.Errorf(entity.NotFound, "it has no such object"))
+				refuse(w, http.StatusNotFound, errPeerObjectNotFound)
 			case err != nil:
 				refuse(w, http.StatusServiceUnavailable, err)
 			}

@@ -35,8 +35,8 @@ func TestFormat_NothingIsSentToOldPeer(t *testing.T) {
 	defer old.Close()
 	client := pinnedTransport(pinOf(key))
 	defer client.close()
-	if err := client.call(t.Context(), address{addr: old.Listener.Addr().String()}, joinPath, nil, nil); !errors.Is(err, errWrongFormat) {
-		t.Errorf("got %v, want %v", err, errWrongFormat)
+	if err := client.call(t.Context(), address{addr: old.Listener.Addr().String()}, joinPath, nil, nil); !errors.Is(err, errStorageFormatMismatch) {
+		t.Errorf("got %v, want %v", err, errStorageFormatMismatch)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestFormat_RequestsOfOldPeerAreRefused(t *testing.T) {
 	for path, certificates := range map[string][]*x509.Certificate{joinPath: nil, "/member": {{PublicKey: key.Public()}}} {
 		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, path, nil)
 		r.TLS = &tls.ConnectionState{PeerCertificates: certificates}
-		if g.ServeHTTP(w, r); w.Code != http.StatusUpgradeRequired || !strings.Contains(w.Body.String(), errWrongFormat.Msg) {
+		if g.ServeHTTP(w, r); w.Code != http.StatusUpgradeRequired || !strings.Contains(w.Body.String(), errStorageFormatMismatch.Msg) {
 			t.Errorf("%s: got %d %s, want a refusal of the format", path, w.Code, w.Body)
 		}
 	}

@@ -69,8 +69,6 @@ type group struct {
 // ErrBehind ends a node that has to fetch a copy of the store, which it does when it is started again.
 var ErrBehind = raft.ErrBehind
 
-var errStopping = entity.Errorf(entity.Overloaded, "the node is stopping")
-
 const (
 	// pollInterval is how often something is looked at that is soon over.
 	pollInterval = 10 * time.Millisecond
@@ -129,7 +127,7 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 	c.Listen = cmp.Or(n.Settings.Listen, c.Listen)
 	listener, err := net.Listen("tcp", c.Listen)
 	if err != nil {
-		return nil, entity.Errorf(entity.Conflict, "listen for other nodes (cluster.listen): %v", err)
+		return nil, errClusterListenFailed.With(err)
 	}
 	if strings.HasSuffix(c.Listen, ":0") {
 		c.Listen = listener.Addr().String()

@@ -113,7 +113,7 @@ func (g *group) propose(term uint64, e *entry) error {
 func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 	t, router := g.term.Load(), numberIn(r.URL.Query().Get("router"))
 	if t == nil || t.number != numberIn(r.URL.Query().Get("term")) {
-		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
+		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
 		return
 	}
 	ctx, cancel := context.WithCancel(t.ctx)
@@ -124,7 +124,7 @@ func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 		in = t.proposer.takeOver(router, cancel)
 	}
 	if in == nil {
-		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
+		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
 		return
 	}
 	readStream(ctx, w, g.member.Status().Applied.Index, 0, func(frame []byte) error { return t.proposer.submitFrame(in, router, frame) })

@@ -53,7 +53,7 @@ func (r *proposer) Signal(signals []*entity.Event) { r.signal(signals) }
 
 func (r *proposer) send(call *entity.Call, callID host.CallID, seen uint64) {
 	if r.signOuts.since(seen, call.Caller) {
-		r.runner.Refuse(callID, errStaleSession)
+		r.runner.Refuse(callID, errNodeBehind)
 	} else {
 		r.runner.SubmitWithID(call, callID)
 	}
@@ -104,7 +104,7 @@ func (r *proposer) submitFrame(in *callStream, router uint64, frame []byte) erro
 	r.mu.Unlock()
 	callID := host.CallID{Router: router, Number: binary.BigEndian.Uint64(frame)}
 	if call, err := r.registry.UnmarshalCall(frame[16:]); err != nil {
-		r.runner.Refuse(callID, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
+		r.runner.Refuse(callID, errLeaderNotUpgraded)
 	} else {
 		r.send(call, callID, binary.BigEndian.Uint64(frame[8:]))
 	}

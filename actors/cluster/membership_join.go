@@ -78,12 +78,12 @@ func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error)
 	case n.Clustered():
 		return nil
 	case n.leaving.Load():
-		return errStopping
+		return entity.ErrServerStopping
 	case listen == "":
-		return entity.Errorf(entity.Invalid, "say at which address the other nodes reach this one, for example: kith cluster invite --listen 10.0.0.1:8004")
+		return errClusterAddressRequired
 	}
 	if err := checkAddresses(listen, n.Settings.Advertise); err != nil {
-		return entity.Errorf(entity.Invalid, "%s", err)
+		return errInvalidClusterAddress.With(err)
 	}
 	if key == nil {
 		if key, err = newKey(n.Settings.SecretFile); err != nil {
@@ -137,7 +137,7 @@ func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error)
 		case g.listener.joins <- struct{}{}:
 			defer func() { <-g.listener.joins }()
 		default:
-			return joinResponse{}, entity.Errorf(entity.Overloaded, "too many nodes ask to join just now")
+			return joinResponse{}, errTooManyJoiningNodes
 		}
 	}
 	if _, err := g.rpcs.admit(a); err != nil {
@@ -298,7 +298,7 @@ func requestJoin(ctx context.Context, l *transport, addrs []string, a joinReques
 				return given, nil
 			}
 			switch code := entity.Public(last).Code; {
-			case errors.Is(last, errWrongKey), errors.Is(last, errWrongFormat), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
+			case errors.Is(last, errWrongKey), errors.Is(last, errStorageFormatMismatch), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
 				code == entity.Exhausted && time.Since(began) > nameConflictTimeout:
 				return nil, fmt.Errorf("join the cluster at %s: %w", addr, last)
 			case statusOf(last) != 0:

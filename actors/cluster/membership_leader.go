@@ -100,7 +100,7 @@ func (t *term) invite(i invitationRecord) (none struct{}, err error) {
 	next := t.machine.membership.Load().clone()
 	next.Invitations = slices.DeleteFunc(next.Invitations, func(i invitationRecord) bool { return t.Now().After(i.Until) })
 	if len(next.Invitations) >= maxInvitations {
-		return none, entity.Errorf(entity.TooLarge, "there are %d invitations already; each ends an hour after it was made", maxInvitations)
+		return none, errTooManyClusterInvitations.With(maxInvitations)
 	}
 	next.Invitations = append(next.Invitations, i)
 	return none, lostAsRefusal(t.propose(t.number, &entry{membership: next}))
@@ -115,7 +115,7 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 		hash := sha256.Sum256(a.Secret)
 		i := slices.IndexFunc(next.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
 		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.ID {
-			return none, entity.Errorf(entity.Denied, "this invitation was used already or has expired; get a new one with kith cluster invite")
+			return none, errClusterInvitationExpired
 		}
 		next.Invitations[i].UsedBy = a.ID
 	}
@@ -124,11 +124,11 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 	case next.byID(a.ID) != nil:
 		return none, nil
 	case a.ID == 0 || a.ID>>63 != 0 || !validName.MatchString(a.Name) || checkAddresses(a.Addr, "") != nil || slices.Contains(next.Removed, a.ID):
-		return none, entity.Errorf(entity.Invalid, "this node cannot join as it is; give it a new data folder, and check cluster.name and cluster.listen")
+		return none, errNodeCannotJoin
 	case a.Contract < next.Contract:
-		return none, entity.Errorf(entity.Conflict, "this program is older than those of the cluster; use the same version")
+		return none, errNodeVersionTooOld
 	case namesake != nil && (namesake.ID == t.identity.ID || t.peer(namesake.ID).silence() < downTimeout):
-		return none, entity.Errorf(entity.Exhausted, "a node named %s is running; stop it if this one replaces it, or choose another cluster.name", a.Name)
+		return none, errNodeNameInUse.With(a.Name)
 	case namesake != nil:
 		t.Log.Warn("a node has come back with an empty folder, and joins as a new one", "node", a.Name)
 		old := namesake.ID
@@ -137,7 +137,7 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 		}
 		next = next.without(old)
 	case len(next.Members) >= maxMembers:
-		return none, entity.Errorf(entity.TooLarge, "a cluster has at most %d nodes", maxMembers)
+		return none, errTooManyNodes.With(maxMembers)
 	}
 	next.Members = append(next.Members, member{ID: a.ID, Name: a.Name, Addr: a.Addr})
 	t.Log.Info("a node joins", "node", a.Name, "address", a.Addr)
@@ -148,7 +148,7 @@ func (g *group) memberByName(name string) (*member, error) {
 	if m := g.machine.membership.Load().byName(name); m != nil {
 		return m, nil
 	}
-	return nil, entity.Errorf(entity.NotFound, "there is no node named %s; kith cluster status lists them", name)
+	return nil, errNodeNotFound.With(name)
 }
 
 func (t *term) transferLeadershipTo(name string) (none struct{}, err error) {
@@ -157,12 +157,12 @@ func (t *term) transferLeadershipTo(name string) (none struct{}, err error) {
 		return none, err
 	}
 	if p := t.heartbeatOf(m.ID); !m.Voter || p == nil || p.Unfit {
-		return none, entity.Errorf(entity.Conflict, "%s cannot lead: it has no vote, is away or stopping, or has a problem with its disk or its clock", name)
+		return none, errNodeCannotLead.With(name)
 	}
 	if err := t.stepDown(func() bool { return t.member.TransferLeadership(m.ID) }); err != nil {
 		return none, err
 	}
-	return none, errNotLeading // So the next leader says whether it is the one.
+	return none, errNoLeader // So the next leader says whether it is the one.
 }
 
 // stepDown returns nil when the term has ended.
@@ -173,7 +173,7 @@ func (t *term) stepDown(handOver func() bool) error {
 		handOver()
 	}
 	if t.ctx.Err() == nil {
-		return entity.Errorf(entity.Conflict, "no other node has taken the lead; kith cluster status may say why")
+		return errLeadershipTransferFailed
 	}
 	return nil
 }

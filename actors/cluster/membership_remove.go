@@ -23,11 +23,11 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, err
 	}
 	if !slices.Equal(stocked.ids(true), t.machine.membership.Load().ids(true)) {
-		return none, entity.Errorf(entity.Conflict, "the nodes with a vote have changed meanwhile; try again, and remove one node at a time")
+		return none, errVotersChanged
 	}
 	next := t.machine.membership.Load().without(m.ID)
 	if next.spare(t.probeMembers(next.ids(true))) < 0 {
-		return none, entity.Errorf(entity.Conflict, "without %s too few nodes with a vote would be running; add a node first, or remove those that are away", name)
+		return none, errQuorumAtRisk.With(name)
 	}
 	if m.ID != t.identity.ID {
 		t.Log.Info("a node is removed", "node", name)
@@ -36,7 +36,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 	if err := t.stepDown(t.transferLeadership); err != nil {
 		return none, err
 	}
-	return none, errNotLeading // So it is asked of the next leader.
+	return none, errNoLeader // So it is asked of the next leader.
 }
 
 // fileSync is a request that the voters fetch all files up to a log entry.
@@ -79,10 +79,10 @@ func (t *term) drainFiles(name string) (*membership, error) {
 	})
 	for end := time.Now().Add(fileSyncTimeout); now.without(m.ID).spare(has) < 0; {
 		if !sleep(t.ctx, heartbeatInterval) {
-			return nil, errNotLeading
+			return nil, errNoLeader
 		}
 		if time.Now().After(end) {
-			return nil, entity.Errorf(entity.Conflict, "the other nodes are still fetching or checking the files that %s has; keep it running, and try again later", name)
+			return nil, errFilesNotReplicated.With(name)
 		}
 	}
 	return now, nil
@@ -119,7 +119,7 @@ func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
 // handleProbe is the other side of probeMembers.
 func (g *group) handleProbe(*http.Request, struct{}) (none struct{}, err error) {
 	if !g.stays() {
-		return none, errStopping
+		return none, entity.ErrServerStopping
 	}
 	return none, nil
 }

@@ -172,7 +172,7 @@ func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 	var refused *entity.Error
 	switch {
 	case call.Method.Since > g.machine.membership.Load().Contract:
-		refused = entity.Errorf(entity.Unsupported, "%s works when all nodes of the cluster are upgraded", call.Method.Name)
+		refused = errClusterNotUpgraded.With(call.Method.Name)
 	case call.Method.ReadOnly():
 		n.Query(call, g.guard(call, done))
 	default:
@@ -191,13 +191,13 @@ func (n *Node) readIndex(then func(refused *entity.Error)) {
 	case g == nil:
 		then(nil)
 	case g.isolated.Load():
-		then(errIsolated)
+		then(errClusterUnreachable)
 	default:
 		g.member.ReadIndex(func(sure bool) {
 			if sure {
 				then(nil)
 			} else {
-				then(errIsolated)
+				then(errClusterUnreachable)
 			}
 		})
 	}

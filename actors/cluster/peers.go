@@ -223,33 +223,32 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		limitUnauthenticated(w)
 	} else if !g.listener.admit(r.Context()) {
 		limitUnauthenticated(w)
-		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "it has too many connections from other nodes"))
+		refuse(w, http.StatusServiceUnavailable, errTooManyPeerConnections)
 		return
 	}
 	if !g.enter() {
-		refuse(w, http.StatusServiceUnavailable, errStopping)
+		refuse(w, http.StatusServiceUnavailable, entity.ErrServerStopping)
 		return
 	}
 	defer g.running.Done()
 	of, from, to := numberIn(r.Header.Get(clusterField)), numberIn(r.Header.Get(fromField)), numberIn(r.Header.Get(toField))
 	switch {
 	case r.Header.Get(formatField) != ownFormat && (r.URL.Path == joinPath || g.transport.isMember(r.TLS)):
-		refuse(w, http.StatusUpgradeRequired, errWrongFormat)
+		refuse(w, http.StatusUpgradeRequired, errStorageFormatMismatch)
 	case r.URL.Path == joinPath:
 		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
 		jsonHandler(g.handleJoin)(w, r)
 	case !g.transport.isMember(r.TLS):
-		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
+		refuse(w, http.StatusForbidden, errNotAClusterNode)
 	case of != 0 && of == g.machine.membership.Load().Replaces:
-		refuse(w, http.StatusLocked, entity.Errorf(entity.Conflict, "it was recovered"))
+		refuse(w, http.StatusLocked, errPeerRecovered)
 	case of != g.identity.Cluster:
 		g.foreignClusterSeen.Store(new(time.Now()))
-		refuse(w, http.StatusPreconditionFailed, entity.Errorf(entity.Conflict,
-			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))
+		refuse(w, http.StatusPreconditionFailed, errClusterMismatch)
 	case slices.Contains(g.machine.membership.Load().Removed, from):
 		refuse(w, http.StatusGone, ErrRemoved)
 	case from == 0 || from == g.identity.ID || to != 0 && to != g.identity.ID:
-		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict, "another node has this address now"))
+		refuse(w, http.StatusConflict, errPeerAddressReused)
 	default:
 		g.routes.ServeHTTP(w, r)
 	}

@@ -42,21 +42,15 @@ type leaderConn interface {
 // maxPendingCalls bounds the commands from the oldest open one on. Twice what a leader accepts.
 const maxPendingCalls = 128 << 10
 
-var (
-	errIsolated   = entity.Errorf(entity.Overloaded, "this server cannot reach the others of its cluster; try again with the same request_id")
-	errUnknown    = entity.Errorf(entity.Unknown, "this server has lost the others of its cluster, so it does not know whether this was done; try again with the same request_id")
-	errOverloaded = entity.Errorf(entity.Overloaded, "the server is overloaded; try again with the same request_id")
-)
-
 // submit returns an error instead of calling done if it does not take the command.
 func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
 	case r.closed:
-		return errIsolated
+		return errClusterUnreachable
 	case len(r.open) >= maxPendingCalls:
-		return errOverloaded
+		return entity.ErrServerOverloaded
 	}
 	r.open = append(r.open, pendingCall{call: call, done: done, seen: r.seen.Load()})
 	r.send(len(r.open) - 1)
@@ -108,7 +102,7 @@ func (r *router) claim(e *entry) {
 		r.open[at], n.Done, n.To = pendingCall{}, o.done, o.call.To
 		if reply, encoded := e.replies[n.ID.Number]; encoded && n.Result.Err == nil {
 			if n.Result.Reply = o.call.Method.NewReply(); n.Result.Reply.(entity.Message).UnmarshalVT(reply) != nil {
-				n.Result.Reply, n.Result.Err = nil, entity.Errorf(entity.Unknown, "it was done, but this server cannot read the reply")
+				n.Result.Reply, n.Result.Err = nil, errLeaderReplyUnreadable
 			}
 		}
 	}
@@ -130,9 +124,9 @@ func (r *router) refuse(closed bool) {
 		switch {
 		case o.call == nil:
 		case o.sent:
-			o.done(entity.Result{Err: errUnknown})
+			o.done(entity.Result{Err: errLeaderLost})
 		default:
-			o.done(entity.Result{Err: errIsolated})
+			o.done(entity.Result{Err: errClusterUnreachable})
 		}
 	}
 }

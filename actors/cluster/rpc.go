@@ -11,8 +11,6 @@ import (
 	"kith/actors/host"
 )
 
-var errNotLeading = entity.Errorf(entity.Overloaded, "the cluster has no leader just now; kith cluster status says why")
-
 // rpcTimeout bounds a question to another node.
 const rpcTimeout = 30 * time.Second
 
@@ -23,7 +21,7 @@ func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Res
 		if h := n.Leading(); h != nil {
 			return do(h, q)
 		}
-		return a, errNotLeading
+		return a, errNoLeader
 	})
 }
 
@@ -32,23 +30,23 @@ func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, erro
 	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		g := n.group.Load()
 		if g == nil {
-			return a, entity.Errorf(entity.Conflict, "this is a single server; kith cluster invite makes it the first node of a cluster")
+			return a, errNotACluster
 		}
 		if t := g.term.Load(); t != nil {
 			return do(t, q)
 		}
-		return a, errNotLeading
+		return a, errNoLeader
 	})
 }
 
-// atLeader tries do here and at the leader, for as long as it returns errNotLeading and an election may take.
+// atLeader tries do here and at the leader, for as long as it returns errNoLeader and an election may take.
 func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
 	n.routes.Handle("POST /leader/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
 	return func(q Req) (Resp, error) {
 		for end := time.Now().Add(downTimeout); ; {
 			a, err := do(q)
 			g := n.group.Load()
-			if err != errNotLeading || g == nil {
+			if err != errNoLeader || g == nil {
 				return a, err
 			}
 			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
@@ -57,7 +55,7 @@ func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) f
 				}
 			}
 			if time.Now().After(end) || !sleep(g.ctx, 5*pollInterval) {
-				return a, errNotLeading
+				return a, errNoLeader
 			}
 		}
 	}
@@ -192,7 +190,7 @@ func (g *group) addTenants(lives map[string]uint64) error {
 	defer g.changeMu.Unlock()
 	s := g.member.Status()
 	if !s.Leading {
-		return errNotLeading
+		return errNoLeader
 	}
 	_, writes, err := host.NumberTenants(g.DB, lives)
 	if err == nil && len(writes) > 0 {
@@ -204,7 +202,7 @@ func (g *group) addTenants(lives map[string]uint64) error {
 // lostAsRefusal gives a sentence to the error of a proposal.
 func lostAsRefusal(err error) error {
 	if errors.Is(err, raft.ErrLost) || errors.Is(err, raft.ErrChanging) {
-		return entity.Errorf(entity.Unknown, "the leader has changed meanwhile; look at kith cluster status, and try again")
+		return errLeaderChanged
 	}
 	return err
 }

@@ -30,8 +30,6 @@ type signOut struct {
 // maxSignOuts bounds those that are remembered, and so what one call can cost. A node that is 5 s behind takes no more calls.
 const maxSignOuts = 8192
 
-var errStaleSession = entity.Errorf(entity.Overloaded, "this server was behind the others of its cluster; try again with the same request_id")
-
 // record is called before the rows of an entry can be read.
 func (s *signOutLog) record(index uint64, b *host.CommitResults) {
 	for i := 0; i < len(b.Calls) && s.signedOut != nil; i++ {
@@ -66,7 +64,7 @@ func (g *group) guard(call *entity.Call, done func(entity.Result)) func(entity.R
 	seen := g.router.seen.Load()
 	return func(r entity.Result) {
 		if r.Err == nil && g.machine.signOuts.since(seen, call.Caller) {
-			r.Reply, r.Err = nil, errStaleSession
+			r.Reply, r.Err = nil, errNodeBehind
 		}
 		done(r)
 	}

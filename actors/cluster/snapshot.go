@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"time"
 
-	"kith/actors/entity"
 	"kith/storage"
 	"kith/storage/keyfile"
 )
@@ -25,10 +24,10 @@ func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	s := g.member.Status()
 	switch {
 	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
-		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
+		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
 		return
 	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
-		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "its own store is behind or damaged"))
+		refuse(w, http.StatusServiceUnavailable, errSnapshotUnavailable)
 		return
 	}
 	g.copies.Add(1)

@@ -88,7 +88,7 @@ func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 						return errWrongKey
 					}
 					if s.PeerCertificates[0].Subject.CommonName != ownFormat {
-						return errWrongFormat
+						return errStorageFormatMismatch
 					}
 					return nil
 				},
@@ -164,8 +164,10 @@ func (l *transport) request(ctx context.Context, to address, method, path string
 		return resp, nil
 	}
 	defer resp.Body.Close() //nolint:errcheck // It was only read.
-	refused := &remoteError{status: resp.StatusCode, why: entity.Error{Code: entity.Overloaded, Msg: "the other node answers " + resp.Status}}
-	_ = json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(&refused.why) // Then it has the status.
+	refused := &remoteError{status: resp.StatusCode}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(&refused.why) != nil {
+		refused.why = *errPeerBadStatus.With(resp.Status)
+	}
 	return nil, refused
 }
 
@@ -186,7 +188,7 @@ func (l *transport) call(ctx context.Context, to address, path string, question,
 func refuse(w http.ResponseWriter, status int, err error) {
 	why, ok := errors.AsType[*entity.Error](err)
 	if !ok {
-		why = &entity.Error{Code: entity.Internal, Msg: err.Error()} // Only an operator sees it.
+		why = errPeerFailed.With(err) // Only an operator sees it.
 	}
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(why) // The other side notices.
@@ -197,11 +199,11 @@ func jsonHandler[Req, Resp any](answer func(*http.Request, Req) (Resp, error)) h
 	return func(w http.ResponseWriter, r *http.Request) {
 		var q Req
 		if err := json.NewDecoder(io.LimitReader(r.Body, maxRPCBytes)).Decode(&q); err != nil {
-			refuse(w, http.StatusBadRequest, entity.Errorf(entity.Invalid, "the question of the other node cannot be read"))
+			refuse(w, http.StatusBadRequest, errInvalidPeerRequest)
 			return
 		}
 		switch a, err := answer(r, q); {
-		case errors.Is(err, errNotLeading):
+		case errors.Is(err, errNoLeader):
 			refuse(w, http.StatusMisdirectedRequest, err)
 		case err != nil:
 			refuse(w, http.StatusUnprocessableEntity, err)

@@ -123,7 +123,7 @@ var (
 	errRightRequiresAdmin = entity.DefineError(entity.Denied, "right_requires_admin",
 		"only admins can {right}")
 	errNotConversationOwner = entity.DefineError(entity.Denied, "not_conversation_owner",
-		"only the owner can {action}")
+		"only the owner can do this")
 	errBannedFromRoom = entity.DefineError(entity.Denied, "banned_from_room",
 		"an admin removed you from this room")
 	errRoomRestrictedForMinors = entity.DefineError(entity.Denied, "room_restricted_for_minors",

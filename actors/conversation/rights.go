@@ -3,7 +3,6 @@ package conversation
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -127,10 +126,10 @@ func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error 
 	return nil
 }
 
-// RequireOwner returns an error unless m is the owner. act completes the message "only the owner can …".
-func RequireOwner(m *pb.Member, act string) error {
+// RequireOwner returns an error unless m is the owner.
+func RequireOwner(m *pb.Member) error {
 	if m.Role != pb.Role_OWNER {
-		return errNotConversationOwner.With(entity.Label{Value: strings.ReplaceAll(act, " ", "_"), Text: act})
+		return errNotConversationOwner
 	}
 	return nil
 }

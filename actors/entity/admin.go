@@ -14,18 +14,18 @@ import (
 	"kith/actors/policy"
 )
 
-// These functions let an operator browse a store. They check no permission, and what one call costs does
-// not depend on the size of the store.
+// The functions in this file let an operator browse a store. They do not check permissions, and the cost
+// of a call is independent of the store's size.
 
-// Browse calls look with a View of any entity.
+// Browse calls look with a View of the entity, without checking permissions.
 func (r *Registry) Browse(rows Reader, ref Ref, pol *policy.Policy, look func(v *View)) (out Outcome) {
 	defer recoverQuery(&out)
 	look(r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol))
 	return Outcome{}
 }
 
-// EntitiesAfter returns the next entities of the same tenant and kind as last, in the order of the store.
-// With the ID 0 it returns the first ones.
+// EntitiesAfter returns up to limit entities that follow last in key order and share its tenant and kind.
+// If last.ID is zero, it starts at the beginning.
 func EntitiesAfter(rows Reader, last Ref, limit int) (next []Ref, err error) {
 	shard, place := uint16(0), ""
 	if last.ID != 0 {
@@ -47,17 +47,17 @@ func EntitiesAfter(rows Reader, last Ref, limit int) (next []Ref, err error) {
 // TableStats counts the rows and bytes of each table incrementally. Keys are sorted by entity, so
 // this takes a full scan. The zero value starts at the first row.
 type TableStats struct {
-	Shards int // that are counted completely
+	Shards int // number of fully counted shards
 	Done   bool
 
 	next           []byte
-	whole, current map[uint32]TableSize // by table: in those shards, and in the one after them
+	whole, current map[uint32]TableSize // by table: totals of the finished shards, and of the current shard
 }
 
-// A TableSize is how much a table has. Bytes are those of keys and values, before compression.
+// A TableSize is a table's row count and the uncompressed size of its keys and values.
 type TableSize struct{ Rows, Bytes int64 }
 
-// Count counts the next rows.
+// Count continues the scan for up to limit rows.
 func (c *TableStats) Count(rows Reader, limit int) error {
 	if c.whole == nil {
 		c.whole, c.current = map[uint32]TableSize{}, map[uint32]TableSize{}
@@ -91,8 +91,8 @@ func (s TableSize) plus(more TableSize) TableSize {
 	return TableSize{s.Rows + more.Rows, s.Bytes + more.Bytes}
 }
 
-// Size returns the size of a table. Until the TableStats is done, it assumes that all shards are like those
-// that it has counted; within the first one it returns what it has seen.
+// Size returns the size of a table. Until the scan is done, the result is extrapolated from the finished
+// shards. If no shard is finished, it is the count so far.
 func (c *TableStats) Size(t *pb.Table) TableSize {
 	if c.Shards == 0 {
 		return c.current[t.Number]
@@ -101,7 +101,7 @@ func (c *TableStats) Size(t *pb.Table) TableSize {
 	return TableSize{s.Rows * Shards / int64(c.Shards), s.Bytes * Shards / int64(c.Shards)}
 }
 
-// TableSchemas returns what each table says about itself, by its name.
+// TableSchemas returns the declarations of all tables, keyed by table name.
 func (r *Registry) TableSchemas() map[string]*pb.Table {
 	all := map[string]*pb.Table{}
 	for _, t := range r.tables {
@@ -114,17 +114,17 @@ func (r *Registry) TableSchemas() map[string]*pb.Table {
 type DumpedRow struct {
 	Table string
 	Key   []KeyPart
-	Row   proto.Message // a pb.Event for rows of the log; nil: it cannot be decoded
-	Fault string        // why it cannot be decoded
-	Place []byte        // for the next call of Dump, which continues after this row
+	Row   proto.Message // a pb.Event for log rows; nil if decoding failed
+	Fault string        // the decoding error, if any
+	Place []byte        // cursor that resumes Dump after this row
 }
 
-// Dump calls yield with the rows of an entity until it returns false. If table is empty, it
-// shows all tables. Rows are in the order of their keys; if place is not nil, they begin
-// after it. They contain what people wrote, so only the operator may see them.
+// Dump yields an entity's rows in key order until yield returns false. An empty table name selects all
+// tables. If place is not nil, Dump resumes after that cursor. The rows contain user content, so show them
+// only to the operator.
 func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield func(DumpedRow) bool) error {
 	s := dumper{verifier: verifier{reg: r, rows: rows}}
-	pol, _ := policy.Profile("dev") // Its limits do not matter here.
+	pol, _ := policy.Profile("dev") // Any profile will do: limits are irrelevant here.
 	s.policy = &pol
 	s.view = s.verifier.view(ref)
 	start := refKey(nil, ref)
@@ -158,16 +158,16 @@ func (s *dumper) number(name string) (uint32, error) {
 			return number, nil
 		}
 	}
-	return 0, fmt.Errorf("there is no table %s; there are %s", name, strings.Join(s.reg.Tables(), ", "))
+	return 0, fmt.Errorf("unknown table %s; available tables: %s", name, strings.Join(s.reg.Tables(), ", "))
 }
 
-// row decodes a row. Its key comes without the address of the entity.
+// row decodes a row. place is its key without the entity prefix.
 func (s *dumper) row(place Key, val []byte) DumpedRow {
 	shown := DumpedRow{Place: slices.Clone(place)}
 	number, key, _ := splitTable(place, 0)
 	t, known := s.reg.tables[number]
 	if !known {
-		shown.Table, shown.Fault = fmt.Sprintf("%#x", number), "this program does not know the table"
+		shown.Table, shown.Fault = fmt.Sprintf("%#x", number), "table is unknown to this version"
 		return shown
 	}
 	shown.Table = string(t.Descriptor().Name())
@@ -188,7 +188,7 @@ func (s *dumper) row(place Key, val []byte) DumpedRow {
 	return shown
 }
 
-// event returns an event of the log.
+// event reads an event from the log, converting a storage fault to an error.
 func (s *dumper) event(seq uint64) (row proto.Message, err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -205,15 +205,15 @@ func (s *dumper) event(seq uint64) (row proto.Message, err error) {
 // AuditRecord records that an operator accessed personal data.
 type AuditRecord struct {
 	At       time.Time
-	Operator string // their account on the server's machine
-	Tenant   string // empty: all tenants
-	Reason   string // in their words
-	About    string // a Ref, if it was only one entity; never a user id, because audit records outlive an erasure
+	Operator string // the operator's OS account name
+	Tenant   string // empty for all tenants
+	Reason   string // free text entered by the operator
+	About    string // the Ref, if one entity was accessed; never a user id, because audit records survive erasure
 }
 
 var auditLog = TableBy[pb.InspectionKey]()
 
-// ReadAuditLog yields all audit records, the latest first, with their numbers.
+// ReadAuditLog yields each audit record with its number, newest first.
 func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) error {
 	prefix := nodeKey(auditLog.num)
 	var bad error

@@ -1,13 +1,13 @@
 package entity
 
-// An Allowance says what the caller of a command may still store under the host's daily budgets.
-// The zero value allows everything. A retried request gets its stored reply regardless.
+// An Allowance limits what a command may store, based on the caller's remaining daily budgets. The zero
+// value allows everything. A retried request always receives its stored reply.
 type Allowance struct {
-	// CommandErr, if set, refuses the command before it runs.
+	// CommandErr, if set, rejects the command before it runs.
 	CommandErr *Error
-	// WriteErr, if set, refuses the command if it would write a row, emit an event or send a tell.
+	// WriteErr, if set, rejects a command that writes a row, emits an event or sends a tell.
 	WriteErr *Error
-	// UploadErr, if set, refuses uploads of more than UploadBytes.
+	// UploadErr, if set, rejects uploads larger than UploadBytes.
 	UploadErr   *Error
 	UploadBytes int64
 }

@@ -9,15 +9,13 @@ import (
 	"kith/actors/pb"
 )
 
-// Ask runs a query on another entity, for the same caller and on the durable view. The
-// query may be internal. It checks the caller's permissions as usual. For several queries
-// use AskAll. The policy limits the queries of one request, including those that these make
-// themselves.
+// Ask runs a query on another entity, as the same caller and on the durable view. The query may be
+// internal, and performs its usual permission checks. Use AskAll to batch queries. QueryAsks limits the
+// number of asks per request, including nested asks.
 //
-// If a command or a hook asks, the kernel aborts it without any effect, runs the query, and
-// then runs the command again from the beginning with the answer. Meanwhile the entity runs
-// other calls. An answer may be some milliseconds old, so a rule that must always hold has
-// to be a row of the entity that enforces it.
+// When a command or hook calls Ask, the kernel aborts the command, runs the query, and restarts the
+// command with the answer. The entity handles other calls in the meantime. An answer can be a few
+// milliseconds stale, so store the data for a strict invariant on the entity that enforces it.
 func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
 	q := v.view().ask(req)
 	if tx := v.view().tx; tx != nil && !q.answered {
@@ -29,8 +27,7 @@ func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
 	return q.reply.(Resp), nil
 }
 
-// AskAll is Ask for several queries, which run together. The answers are in the order of
-// the requests.
+// AskAll is like Ask, but runs several queries as one batch. It returns the answers in request order.
 func AskAll[Resp proto.Message, Req Message](v Viewer, reqs []Req) []Answer[Resp] {
 	all := make([]Answer[Resp], len(reqs))
 	var open askAbort
@@ -53,7 +50,7 @@ func AskAll[Resp proto.Message, Req Message](v Viewer, reqs []Req) []Answer[Resp
 // An Answer is the result of a query to another entity. Like a row, it must not be modified.
 type Answer[Resp proto.Message] struct {
 	Reply Resp
-	Err   *Error // nil if there is a reply
+	Err   *Error // nil on success
 }
 
 // PendingAsk is a query to another entity whose answer a Step needs.
@@ -63,13 +60,13 @@ type PendingAsk struct {
 	Caller Caller
 	Req    Message
 
-	key      string // the method and the bytes of the request
+	key      string // method name and encoded request
 	answered bool
 	reply    proto.Message
 	err      *Error
 }
 
-// Answer sets the answer: a reply or an error.
+// Answer records the query's reply or error.
 func (q *PendingAsk) Answer(reply proto.Message, err *Error) {
 	if q.err, q.answered = err, true; err == nil {
 		q.reply = reply
@@ -79,10 +76,10 @@ func (q *PendingAsk) Answer(reply proto.Message, err *Error) {
 // Outcome returns the answer as the outcome of a query.
 func (q *PendingAsk) Outcome() Outcome { return Outcome{Reply: q.reply, Err: q.err} }
 
-// Answers has the questions of a Step that have been answered.
+// Answers holds a Step's answered asks across restarts of the Step.
 type Answers map[string]*PendingAsk
 
-// Add adds questions that have been answered.
+// Add records answered asks.
 func (a Answers) Add(questions []*PendingAsk) {
 	for _, q := range questions {
 		a[q.key] = q
@@ -92,15 +89,15 @@ func (a Answers) Add(questions []*PendingAsk) {
 // askAbort is the panic value that aborts a Step until its asks are answered.
 type askAbort []*PendingAsk
 
-// ask returns a question. In a query it is answered at once; in a command it is answered if
-// the answer came before this run of the Step.
+// ask creates a PendingAsk for req. In a query, it is answered immediately. In a command, it has an answer
+// only if an earlier attempt of the Step made the same ask.
 func (v *View) ask(req Message) *PendingAsk {
 	m := v.reg.byReq[req.ProtoReflect().Descriptor().FullName()]
 	if m == nil || !m.ReadOnly() || m.On == pb.Kind_OUTSIDE && v.tx == nil {
 		panic(fmt.Sprintf("entity: %s cannot be asked here", req.ProtoReflect().Descriptor().Name()))
 	}
 	if v.query == nil {
-		v.query = &queryState{asks: QueryAsks.Of(v.policy)} // Most commands ask nothing.
+		v.query = &queryState{asks: QueryAsks.Of(v.policy)} // Allocated lazily: most commands never ask.
 	}
 	if v.query.asks--; v.query.asks < 0 {
 		panic(limitExceeded{"queries asked"})
@@ -121,7 +118,7 @@ func (v *View) ask(req Message) *PendingAsk {
 		v.query.cache(to, asked.rows.(*queryCache))
 		q.Answer(reply, Public(err))
 	case to == v.ref:
-		panic(fmt.Sprintf("entity: an entity asks itself for %s, but the durable view lacks what it has just written; "+
+		panic(fmt.Sprintf("entity: an entity asks itself for %s, but would not see its own pending writes; "+
 			"call the function behind the query instead", m.Name))
 	default:
 		return v.tx.answeredAsk(q)
@@ -129,8 +126,8 @@ func (v *View) ask(req Message) *PendingAsk {
 	return q
 }
 
-// Once computes something only once for a query and all that it asks. key must be of a type of its own, and have all on which the
-// result depends. A command computes it each time.
+// Once memoizes compute for the duration of a query, including its nested asks. key must have a dedicated
+// type and include every input of compute. In a command, Once always calls compute.
 func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 	v := viewer.view()
 	if v.tx != nil {
@@ -147,7 +144,7 @@ func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 	return result
 }
 
-// answeredAsk returns the answered question, if an earlier run of the Step has asked it.
+// answeredAsk returns the matching ask from an earlier attempt of the Step, or q if there is none.
 func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
 	body, err := q.Req.MarshalVT()
 	if err != nil {
@@ -165,8 +162,8 @@ func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
 	return q
 }
 
-// answer runs a query on another entity. If that is damaged, the result is an ordinary
-// error: one damaged conversation must not break a user's list of conversations.
+// answer runs a query on another entity. It returns data corruption as an ordinary error, so that one
+// corrupt conversation does not break a user's whole chat list.
 func answer(m *Method, v *View, req Message) (reply proto.Message, err error) {
 	defer func() {
 		p := recover()
@@ -180,16 +177,16 @@ func answer(m *Method, v *View, req Message) (reply proto.Message, err error) {
 }
 
 const (
-	// maxCachedEntities is the number of entities whose rows a query keeps. 1,000: 5 MB with their last
-	// events.
+	// maxCachedEntities limits the entities whose rows one query caches. A full cache uses about 5 MB.
 	maxCachedEntities = 1000
 
-	// maxCachedEventBytes is the largest last event that is kept, in bytes. Most messages are smaller.
+	// maxCachedEventBytes excludes entities with a large last event from the cache. Most messages are
+	// smaller.
 	maxCachedEventBytes = 1 << 10
 )
 
-// cache keeps the rows that were read of an entity, for the next query to it: a list first
-// looks at every conversation, and then shows some of them.
+// cache saves the rows read from an entity for later asks in the same query. For example, the chat list
+// inspects every conversation and then reads some of them again for display.
 func (q *queryState) cache(of Ref, read *queryCache) {
 	if len(q.read) >= maxCachedEntities || len(read.last.val) > maxCachedEventBytes {
 		return
@@ -200,8 +197,7 @@ func (q *queryState) cache(of Ref, read *queryCache) {
 	q.read[of] = read
 }
 
-// Answer answers the questions of a Step on the durable view. If that fails, the outcome has
-// an Err.
+// Answer runs a Step's pending asks on the durable view. It sets Outcome.Err if they cannot be run.
 func (r *Registry) Answer(rows Reader, questions []*PendingAsk, env Env) (out Outcome) {
 	defer recoverQuery(&out)
 	var v *View

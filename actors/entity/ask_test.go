@@ -42,14 +42,14 @@ type unreadableEntity struct {
 
 func (u unreadableEntity) Get(key []byte) ([]byte, bool, error) {
 	if entity.RefOfKey(key) == u.ref {
-		return nil, false, fmt.Errorf("a block: %w", entity.Errorf(entity.Damaged, "it is damaged"))
+		return nil, false, fmt.Errorf("a block: %w", &entity.Error{Code: entity.Damaged, Msg: "it is damaged"})
 	}
 	return u.Reader.Get(key)
 }
 
 func (u unreadableEntity) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	if entity.RefOfKey(lower) == u.ref {
-		return fmt.Errorf("a block: %w", entity.Errorf(entity.Damaged, "it is damaged"))
+		return fmt.Errorf("a block: %w", &entity.Error{Code: entity.Damaged, Msg: "it is damaged"})
 	}
 	return u.Reader.Scan(lower, upper, reverse, yield)
 }

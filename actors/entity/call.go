@@ -12,7 +12,7 @@ import (
 // A Caller is the user and device for which a call is made, as verified by their token.
 type Caller struct {
 	Tenant Tenant
-	User   string // the token's subject, which is the public user id; empty: the server itself
+	User   string // public user id (the token's subject); empty for the server itself
 	Number uint64 // UserNumber(Tenant, User)
 	Device string // the token's device claim
 }
@@ -21,18 +21,20 @@ type Caller struct {
 func (c Caller) Ref() Ref { return Ref{c.Tenant, pb.Kind_USER, c.Number} }
 
 const (
-	// tenantNumber stands for the tenant where users have their numbers. No user has it.
+	// tenantNumber is the Caller.Number of a tenant. It is outside the range of user numbers.
 	tenantNumber = 1 << NumberBits
-	// keyDevice begins the device of a server key. No token can name it, because of the space.
+	// keyDevice prefixes the Caller.Device of a server key. Tokens cannot forge it, because device ids
+	// cannot contain spaces.
 	keyDevice = "key "
 )
 
-// UserCaller returns the caller for a user on one of their devices. Without a device, it is the server that acts for them.
+// UserCaller returns the Caller for a user's device. An empty device means that the server acts on the
+// user's behalf.
 func UserCaller(t Tenant, user, device string) Caller {
 	return Caller{t, user, UserNumber(t, user), device}
 }
 
-// KeyCaller returns the caller for a server key that acts as a user or, without one, as the tenant.
+// KeyCaller returns the Caller for a server key that acts as user, or as the tenant if user is empty.
 func KeyCaller(t Tenant, key, user string) Caller {
 	if user == "" {
 		return Caller{Tenant: t, Number: tenantNumber, Device: keyDevice + key}
@@ -40,10 +42,10 @@ func KeyCaller(t Tenant, key, user string) Caller {
 	return UserCaller(t, user, keyDevice+key)
 }
 
-// IsTenant reports whether a server key makes the call in nobody's name.
+// IsTenant reports whether the caller is a server key acting as the tenant rather than as a user.
 func (c Caller) IsTenant() bool { return c.Number == tenantNumber }
 
-// IsAnonymous reports whether the call is made for somebody who is not signed in.
+// IsAnonymous reports whether the caller is a visitor who is not signed in.
 func (c Caller) IsAnonymous() bool { return c.User == "" && c.Number != 0 && !c.IsTenant() }
 
 // Key returns the name of the server key that makes the call, or "".
@@ -59,7 +61,7 @@ type Call struct {
 	Method    *Method
 	To        Ref
 	Caller    Caller
-	RequestID string // chosen by the client, for retries; empty: none
+	RequestID string // optional idempotency key, chosen by the client
 	Req       proto.Message
 
 	// Canceled reports whether the caller has disconnected, so that a query need not be run. It
@@ -67,14 +69,14 @@ type Call struct {
 	Canceled func() bool
 }
 
-// A Result is what the caller gets, once it is durable.
+// A Result is returned to the caller once the call's effects are durable.
 type Result struct {
-	Reply proto.Message // of the method's response type; nil with Err
+	Reply proto.Message // the method's response; nil if Err is set
 	Err   *Error
 
 	Rows, Bytes int // read from the store or written; charged to the caller's budget
 	Written     int // the part of Bytes that was written
-	Effects     int // events and tells; charged, too
+	Effects     int // number of events and tells; charged to the caller's budget
 
-	Took time.Duration // for which it has held a worker, without waits; charged if it is long
+	Took time.Duration // worker time, excluding waits; charged for slow calls
 }

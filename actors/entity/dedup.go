@@ -15,20 +15,21 @@ import (
 	"kith/actors/pb"
 )
 
-// dedupCache stores the results of commands with request ids, so that a retry gets the first
-// result. Most are stored in the log (see replyIndex). The others, for instance of commands
-// that emit nothing, have rows of their own. These are in buckets of time, so that expired
-// ones are deleted as a range. For each user who sends a request, the hashes of their recent
-// ones are loaded once, as a set: a request that is not in it is new, and only one that is
-// has to be read. If a user has too many, each of their requests is looked up.
+// dedupCache makes commands idempotent: it stores replies by request id, so that a retry receives the
+// original reply. Most replies are stored inline in the log (see replyIndex). The rest, such as replies of
+// commands that emit no event, get dedicated rows. These rows are grouped into time buckets, so that
+// expiry is a range delete.
 //
-// The set takes 24 bytes for each request and has no pointers for the garbage collector.
-// With the replies it was 250 bytes, which caused a third of the garbage collection of a busy
-// server.
+// On a user's first request, the fingerprints of their recent requests are loaded into a set. After that,
+// only a hit in the set requires a read. If the user has too many requests to load, each request is looked
+// up in the store.
+//
+// The set uses 24 bytes per request and contains no pointers. Caching the replies as well used 250 bytes,
+// and caused a third of a busy server's garbage collection.
 type dedupCache struct {
 	seen    []bucketSet             // sorted by bucket
-	count   int                     // in seen
-	pending []requestRecord         // not durable, oldest first
+	count   int                     // number of fingerprints in seen
+	pending []requestRecord         // not yet durable, oldest first
 	loaded  map[uint64]userCoverage // by user number
 	swept   uint32                  // all buckets before this one are deleted
 	replies replyIndex
@@ -41,8 +42,8 @@ type bucketSet struct {
 	fingerprints map[uint64]struct{}
 }
 
-// userCoverage records from which bucket on a user's requests are cached. complete is false if
-// there were too many.
+// userCoverage records the first bucket for which a user's requests are cached. complete is false if there
+// were too many to load.
 type userCoverage struct {
 	from     uint32
 	complete bool
@@ -51,10 +52,10 @@ type userCoverage struct {
 // requestKey identifies a request: the user, and a hash of their device and the request id.
 type requestKey struct {
 	user uint64
-	hash uint64 // 0: the call has no request id
+	hash uint64 // zero if the call has no request id
 }
 
-// fingerprint returns a hash of the key for the sets.
+// fingerprint returns the hash that represents the key in a bucketSet.
 func (k requestKey) fingerprint() uint64 { return k.hash ^ mix(k.user) }
 
 // requestRecord is a stored request and its reply.
@@ -63,44 +64,43 @@ type requestRecord struct {
 	bucket  uint32
 	request uint32 // hash of the canonical request
 	reply   []byte
-	listed  []byte // of user 0: see replyIndex
+	listed  []byte // a segment's request list, stored under user 0; see replyIndex
 	version uint64
 }
 
-// bucketHours is the length of a bucket. A request is kept for the window and up to one
-// bucket longer.
+// bucketHours is the length of a time bucket. A request is stored for RequestWindow plus up to one bucket.
 const bucketHours = 8
 
-// maxRequestBytes bounds the sets of an entity; if they are larger, they are loaded again. It
-// is enough for six minutes of a client that sends 125 requests a second.
+// maxRequestBytes limits the memory of an entity's fingerprint sets. Above the limit, they are dropped and
+// reloaded on demand. It covers 6 minutes at 125 requests per second.
 const maxRequestBytes = 1 << 20
 
-// requestBytes is the memory of a request in a set.
+// requestBytes is the memory used by one fingerprint in a set.
 const requestBytes = 24
 
-// maxLoadedRequests is how many requests of a user are loaded at most, which takes some milliseconds.
-// Loaded requests take at most half of maxRequestBytes, so that there is room for new ones.
+// maxLoadedRequests limits the requests loaded for one user, so that loading takes only a few
+// milliseconds. Loading also stops at half of maxRequestBytes, to leave room for new requests.
 const maxLoadedRequests = 16 << 10
 
 var requestTable = TableBy[pb.StoredReplyKey]()
 
 func bucketOf(t time.Time) uint32 { return uint32(t.Unix() / (bucketHours * 3600)) }
 
-// requestIDHash hashes device and request id; 0: there is no request id.
+// requestIDHash hashes the device and request id. It returns 0 if the call has no request id.
 func requestIDHash(c *Call) uint64 {
 	if c.RequestID == "" {
 		return 0
 	}
 	var d xxhash.Digest
 	d.Reset()
-	_, _ = d.WriteString(c.Caller.Device) // A hash never fails.
+	_, _ = d.WriteString(c.Caller.Device) // Writing to a hash never fails.
 	_, _ = d.Write([]byte{0})
 	_, _ = d.WriteString(c.RequestID)
 	return max(1, d.Sum64())
 }
 
-// find looks up a call. It returns how the call will be stored, and the stored request if it
-// was made before, or nil. For a call without a request id that is always nil.
+// find returns the record to store for a call and, if the call is a retry, the record of the original
+// request. known is always nil for a call without a request id.
 func (q *dedupCache) find(m *Memory, r *Registry, c *Call, env Env) (asked requestRecord, known *requestRecord) {
 	asked.key = requestKey{c.Caller.Number, requestIDHash(c)}
 	if asked.key.hash == 0 {
@@ -108,7 +108,7 @@ func (q *dedupCache) find(m *Memory, r *Registry, c *Call, env Env) (asked reque
 	}
 	asked.bucket, asked.request = bucketOf(env.Now), requestHash(m, c)
 	oldest := bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy)))
-	from := max(oldest, q.swept) // Everything before it is deleted, or its deletion is pending.
+	from := max(oldest, q.swept) // Earlier buckets are deleted or pending deletion.
 	scratch := func() *Tx { return m.scratchTx(r, c, env) }
 	if !q.replies.loaded || from < q.replies.from {
 		q.replies.load(m, q, scratch(), from)
@@ -116,7 +116,7 @@ func (q *dedupCache) find(m *Memory, r *Registry, c *Call, env Env) (asked reque
 	return asked, latest(q.replies.find(m, scratch, &asked, oldest), q.findRow(m, asked.key, from))
 }
 
-// findRow looks for a request that has a row, since a bucket.
+// findRow looks for a request's dedicated row in bucket from or later.
 func (q *dedupCache) findRow(m *Memory, k requestKey, from uint32) *requestRecord {
 	had, ok := q.loaded[k.user]
 	if !ok || from < had.from {
@@ -137,7 +137,7 @@ func (q *dedupCache) findRow(m *Memory, k requestKey, from uint32) *requestRecor
 	return q.lookUp(m, k, from)
 }
 
-// has reports whether a loaded user may have made a request since a bucket.
+// has reports whether k's fingerprint is cached for bucket from or later. False positives are possible.
 func (q *dedupCache) has(k requestKey, from uint32) bool {
 	for _, s := range q.seen {
 		if _, ok := s.fingerprints[k.fingerprint()]; ok && s.bucket >= from {
@@ -147,7 +147,6 @@ func (q *dedupCache) has(k requestKey, from uint32) bool {
 	return false
 }
 
-// add adds a request to the sets.
 func (q *dedupCache) add(k requestKey, bucket uint32) {
 	i, ok := slices.BinarySearchFunc(q.seen, bucket, func(s bucketSet, b uint32) int { return cmp.Compare(s.bucket, b) })
 	if !ok {
@@ -159,8 +158,8 @@ func (q *dedupCache) add(k requestKey, bucket uint32) {
 	q.count += len(words) - before
 }
 
-// requestHash hashes the method and the encoded request. The request includes its id, so
-// that nobody can find a revoked text by comparing hashes of guesses.
+// requestHash hashes the method and the encoded request. The request id acts as a salt, so that a deleted
+// message cannot be recovered by hashing guesses.
 func requestHash(m *Memory, c *Call) uint32 {
 	b := append(append(m.scratch[:0], c.Method.Name...), 0)
 	b, err := appendMessage(b, c.Req.(Message))
@@ -173,8 +172,8 @@ func requestHash(m *Memory, c *Call) uint32 {
 	return uint32(xxhash.Sum64(b))
 }
 
-// load adds the requests of a user since a bucket to the sets. It returns false if there are
-// too many.
+// load caches the fingerprints of a user's requests, starting at bucket from. It returns false if there
+// are too many.
 func (q *dedupCache) load(m *Memory, user uint64, from uint32) bool {
 	limit := min(maxLoadedRequests, maxRequestBytes/2/requestBytes-q.count)
 	type made struct {
@@ -192,7 +191,7 @@ func (q *dedupCache) load(m *Memory, user uint64, from uint32) bool {
 	for _, r := range all {
 		q.add(r.key, r.bucket)
 	}
-	for _, r := range q.pending { // They leave pending when they are durable.
+	for _, r := range q.pending { // Include pending requests, which leave q.pending once durable.
 		if r.key.user == user {
 			q.add(r.key, r.bucket)
 		}
@@ -200,7 +199,7 @@ func (q *dedupCache) load(m *Memory, user uint64, from uint32) bool {
 	return true
 }
 
-// lookUp reads the row of a request; if there are several, the latest.
+// lookUp reads the newest stored row for a request, or returns nil.
 func (q *dedupCache) lookUp(m *Memory, k requestKey, from uint32) (found *requestRecord) {
 	q.walk(m, from, k, func(key requestKey, bucket uint32, val []byte) bool {
 		if key == k {
@@ -211,9 +210,9 @@ func (q *dedupCache) lookUp(m *Memory, k requestKey, from uint32) (found *reques
 	return found
 }
 
-// walk yields the requests of a user by buckets, beginning with oldest. In each bucket it
-// starts at the hash of k and ends when yield returns false. It finds the existing buckets in
-// the store, because a wrong clock may have created some in the future.
+// walk yields a user's requests bucket by bucket, starting at oldest. Within a bucket it starts at k.hash,
+// and skips to the next bucket when yield returns false. It discovers buckets by scanning, because a wrong
+// clock may have created future buckets.
 func (q *dedupCache) walk(m *Memory, oldest uint32, k requestKey, yield func(k requestKey, bucket uint32, val []byte) bool) {
 	prefix := rowKey(nil, m.ref, requestTable.num, nil)
 	end := prefixEnd(prefix)
@@ -224,7 +223,7 @@ func (q *dedupCache) walk(m *Memory, oldest uint32, k requestKey, yield func(k r
 			at, rest := Key(key[len(prefix):]).TakeU32()
 			user, rest := rest.TakeU64()
 			hash, _ := rest.TakeU64()
-			if inRangeDeletes(m.rangeDeletes, key) { // Its deletion is pending.
+			if inRangeDeletes(m.rangeDeletes, key) { // The row is pending deletion.
 				return true
 			}
 			if at == bucket && user == k.user && yield(requestKey{user, hash}, at, val) {
@@ -250,14 +249,14 @@ func decodeRequestRecord(k requestKey, bucket uint32, val []byte) *requestRecord
 	return &requestRecord{key: k, bucket: bucket, request: row.Request, reply: row.Reply}
 }
 
-// storagePlan says where the reply of a Step is stored.
+// storagePlan describes where a Step's reply is stored.
 type storagePlan struct {
-	inLog bool      // in its last event
+	inLog bool      // inline, in the Step's last event
 	moves bool      // this Step finishes a segment of the log
-	until time.Time // when the first new row expires; zero: there is none
+	until time.Time // earliest expiry of the new rows; zero if there are none
 }
 
-// bucketEnd returns when the rows of a bucket expire, if they are kept for a time.
+// bucketEnd returns when a bucket's rows expire, given a TTL of keep.
 func bucketEnd(bucket uint32, keep time.Duration) time.Time {
 	return time.Unix(int64(bucket+1)*bucketHours*3600, 0).Add(keep)
 }
@@ -282,8 +281,7 @@ func (q *dedupCache) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *req
 	return k
 }
 
-// store stores the result of a Step, and adds the necessary writes. It also deletes expired
-// buckets.
+// store appends the writes that record a Step's reply and delete expired buckets.
 func (q *dedupCache) store(m *Memory, tx *Tx, writes []Write, k storagePlan, asked requestRecord, reply proto.Message, env Env) []Write {
 	oldest := bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy)))
 	if asked.key.hash != 0 && q.swept < oldest {
@@ -304,7 +302,7 @@ func (q *dedupCache) store(m *Memory, tx *Tx, writes []Write, k storagePlan, ask
 	return writes
 }
 
-// save writes rows for the results in events that a Step has rewritten or deleted.
+// save moves inline replies to dedicated rows when the Step has rewritten or deleted their events.
 func (q *dedupCache) save(m *Memory, tx *Tx, writes []Write) []Write {
 	q.replies.drop(tx.removed)
 	for _, r := range tx.saved {
@@ -313,9 +311,9 @@ func (q *dedupCache) save(m *Memory, tx *Tx, writes []Write) []Write {
 	return writes
 }
 
-// row returns the row of a request. reply is nil if r has an encoded one.
+// row returns the write for a request's dedicated row. Pass a nil reply if r.reply is already encoded.
 func (q *dedupCache) row(m *Memory, r requestRecord, reply Message) Write {
-	// A pb.StoredReply, encoded here so that r.reply can be a part of it: 3 → 1 allocs.
+	// Encode the pb.StoredReply by hand, so that r.reply can share its buffer: 3 → 1 allocs.
 	size := len(r.reply)
 	if reply != nil {
 		size = reply.SizeVT()
@@ -334,7 +332,7 @@ func (q *dedupCache) row(m *Memory, r requestRecord, reply Message) Write {
 	if r.listed != nil {
 		val = protowire.AppendBytes(protowire.AppendTag(val, 3, protowire.BytesType), r.listed)
 	}
-	q.swept = min(q.swept, r.bucket) // It is only smaller if the time was set back.
+	q.swept = min(q.swept, r.bucket) // This lowers swept only if the clock was set back.
 	q.pending = append(q.pending, r)
 	if q.loaded[r.key.user].complete {
 		q.add(r.key, r.bucket)
@@ -345,7 +343,7 @@ func (q *dedupCache) row(m *Memory, r requestRecord, reply Message) Write {
 
 // sweep deletes the buckets before oldest as one range, if they have any rows.
 func (q *dedupCache) sweep(m *Memory, writes []Write, oldest uint32) []Write {
-	from := q.swept // Everything before it is deleted, or its deletion is pending.
+	from := q.swept // Earlier buckets are deleted or pending deletion.
 	q.swept = oldest
 	found := slices.ContainsFunc(q.pending, func(r requestRecord) bool { return r.bucket >= from && r.bucket < oldest })
 	for len(q.seen) > 0 && q.seen[0].bucket < oldest {
@@ -373,12 +371,12 @@ func (q *dedupCache) sweep(m *Memory, writes []Write, oldest uint32) []Write {
 	return append(writes, Write{Key: lower, End: upper})
 }
 
-// erase deletes the requests of a user.
+// erase deletes a user's stored requests.
 func (q *dedupCache) erase(tx *Tx, user uint64) {
 	var buckets []uint32
 	q.walk(tx.memory, q.swept, requestKey{user: user}, func(_ requestKey, bucket uint32, _ []byte) bool {
 		buckets = append(buckets, bucket)
-		return false // The next bucket.
+		return false // Skip to the next bucket.
 	})
 	for _, r := range q.pending {
 		if r.key.user == user {
@@ -437,17 +435,17 @@ func (q *dedupCache) markDurable(version uint64) {
 	q.pending = slices.Delete(q.pending, 0, n)
 }
 
-// bytes returns the size of the sets.
+// bytes estimates the memory used by the fingerprint sets.
 func (q *dedupCache) bytes() int { return requestBytes * (q.count + len(q.loaded)) }
 
-// trim empties the sets if they are too large.
+// trim drops the cache if it exceeds maxRequestBytes.
 func (q *dedupCache) trim() {
 	if q.bytes() > maxRequestBytes {
 		q.dropCache()
 	}
 }
 
-// dropCache drops what can be read again.
+// dropCache discards all state that can be reloaded from the store.
 func (q *dedupCache) dropCache() {
 	q.replies = replyIndex{}
 	q.seen, q.count = nil, 0
@@ -457,7 +455,7 @@ func (q *dedupCache) dropCache() {
 // outcome returns the stored result of a retried request.
 func (r *requestRecord) outcome(c *Call, asked *requestRecord) Outcome {
 	if r.request != asked.request {
-		return Outcome{Err: Errorf(Conflict, "this request_id was used for another request")}
+		return Outcome{Err: ErrRequestIDReused}
 	}
 	reply := c.Method.reply.New().Interface()
 	if err := reply.(Message).UnmarshalVT(r.reply); err != nil {

@@ -14,32 +14,32 @@ import (
 	"kith/actors/pb"
 )
 
-// replyIndex finds retried requests whose results are stored in the log. The row of the last
-// event that a command emits also has a hash of the request and the reply. That takes a few
-// bytes. A row for each request would cost half as much as the message itself, because its
-// key is a hash and every compaction moves it. The log is divided into segments; for each
-// finished one, a row lists its requests. So a loaded entity only reads these rows and the
-// last segment, and not the log of a whole day.
+// replyIndex finds the replies that are stored inline in the log. The row of a command's last event also
+// holds the request's hash and the reply, which adds only a few bytes. A dedicated row would cost half as
+// much as the message itself, because its key is a hash and every compaction moves it.
 //
-// The log is kept when a person is erased, so it must not contain more about them: the event
-// must have the caller as its author anyway, and the reply may only have numbers. If an event
-// is rewritten or deleted, its result gets a row of its own.
+// The log is divided into segments, and each finished segment has a row that lists its requests. Loading
+// the index reads only these lists and the last segment, rather than a whole day of events.
+//
+// The log survives the erasure of a user, so an inline reply must add no personal data: the caller must
+// already be the event's author, and the reply must be purely numeric. When an event is rewritten or
+// deleted, its reply moves to a dedicated row.
 type replyIndex struct {
 	loaded bool
-	from   uint32          // all requests since this bucket are known
-	lists  []segmentList   // the rows that list requests
-	old    []uint64        // their requests, sorted; see pack
+	from   uint32          // first bucket that the index covers
+	lists  []segmentList   // the lists of finished segments
+	old    []uint64        // requests from older lists, sorted; see pack
 	recent []uint64        // the requests of the latest lists, sorted
 	last   []replyLocation // the requests of the last segment, in order
 }
 
-// bytes returns the size of the lists.
+// bytes estimates the memory used by the index.
 func (a *replyIndex) bytes() int { return 8*(cap(a.old)+cap(a.recent)) + 16*(cap(a.last)+cap(a.lists)) }
 
 // segmentList identifies the row that lists the requests of one log segment.
 type segmentList struct {
 	segment uint64
-	bucket  uint32 // of the latest of them
+	bucket  uint32 // bucket of the segment's newest request
 }
 
 // replyLocation identifies the event that holds a request's reply.
@@ -50,29 +50,29 @@ type replyLocation struct {
 }
 
 const (
-	// segmentEvents is the number of events in a segment of the log. 64: a loaded entity reads
-	// half as many on average, in about 10 µs, and a message costs a 64th of a row more.
+	// segmentEvents is the number of events per log segment. Loading reads half a segment on average, in
+	// about 10 µs, and each segment costs one extra row.
 	segmentEvents = 64
-	// maxLists is the largest number of lists. Those of 65,536 events take half a megabyte of
-	// memory. If there are more, requests get rows of their own until some lists expire.
+	// maxLists limits the unexpired segment lists to 65,536 events, or 0.5 MB of memory. Beyond that,
+	// requests get dedicated rows until lists expire.
 	maxLists = 1024
-	// maxRecent is how many requests are in recent before they are merged into old.
+	// maxRecent is the length above which replyIndex.recent is merged into replyIndex.old.
 	maxRecent = 4096
 	// maxInlineReplyBytes is the largest reply that is stored in the log.
 	maxInlineReplyBytes = 64
-	// searchStep is how far a search first looks from the expected place. 16: two cache lines.
+	// searchStep is the initial stride of interpolationSearch: two cache lines.
 	searchStep = 16
-	// listEntryBytes is the size of a request in a list: half of its fingerprint, and the position of its
-	// event in the segment.
+	// listEntryBytes is the size of a segment list entry: 4 bytes of fingerprint, and 1 byte for the
+	// event's offset in the segment.
 	listEntryBytes = 5
 )
 
-// pack encodes a request in memory: half of its fingerprint, and half of its event's seq.
+// pack combines a 32-bit fingerprint and the low 32 bits of a seq into one sortable value.
 func pack(fingerprint uint32, seq uint64) uint64 {
 	return uint64(fingerprint)<<32 | uint64(uint32(seq))
 }
 
-// numeric reports whether a message only has numbers.
+// numeric reports whether a message type has no string, bytes or message fields.
 func numeric(d protoreflect.MessageDescriptor) bool {
 	for i := range d.Fields().Len() {
 		switch d.Fields().Get(i).Kind() {
@@ -99,25 +99,26 @@ func (a *replyIndex) since(oldest uint32) (n int) {
 	return n
 }
 
-// add adds the request and the reply to the last event of a Step.
+// add appends the request's hashes and the reply to the Step's last event row.
 func (a *replyIndex) add(tx *Tx, asked requestRecord, reply proto.Message) {
 	i := len(tx.logged) - 1
-	for tx.logged[i].seq != tx.head.Seq { // The rows after it are rewritten events.
+	for tx.logged[i].seq != tx.head.Seq { // Skip rewrites of older events.
 		i--
 	}
 	tx.logged[i].val = appendReply(tx.logged[i].val, asked.key.fingerprint(), asked.request, reply.(Message))
 	a.last = append(a.last, replyLocation{tx.head.Seq, uint32(asked.key.fingerprint()), asked.bucket})
 }
 
-// scratchTx returns a Tx for reading rows that are not charged to the Step, because a Step
-// does not read them if they are in memory.
+// scratchTx returns a Tx whose reads are not charged to the Step. Charging them would make the Step's
+// outcome depend on what is cached.
 func (m *Memory) scratchTx(r *Registry, c *Call, env Env) *Tx {
 	tx := m.begin(r, c, env)
 	tx.budget = math.MaxInt
 	return tx
 }
 
-// find looks for a request since a bucket. scratch makes a scratchTx.
+// find returns the inline record of a request in bucket oldest or later, or nil. scratch must return a
+// scratchTx.
 func (a *replyIndex) find(m *Memory, scratch func() *Tx, asked *requestRecord, oldest uint32) (found *requestRecord) {
 	fingerprint := uint32(asked.key.fingerprint())
 	for _, packed := range [][]uint64{a.old, a.recent} {
@@ -134,13 +135,12 @@ func (a *replyIndex) find(m *Memory, scratch func() *Tx, asked *requestRecord, o
 	return found
 }
 
-// interpolationSearch returns the index of the first request in a sorted slice whose fingerprint is not smaller.
-// Words are hashes, so it begins where the fingerprint would be if they were spread evenly. A binary
-// search would read all over the slice, which is seldom in the CPU's caches: 0.7 → 0.4 µs for
-// 20,000 requests, BenchmarkSearch.
+// interpolationSearch returns the index of the first entry whose fingerprint is at least the given one.
+// Fingerprints are uniformly distributed, so it starts at the expected position. This causes fewer CPU
+// cache misses than a binary search: 0.7 → 0.4 µs for 20,000 requests, BenchmarkSearch.
 func interpolationSearch(packed []uint64, fingerprint uint32) int {
 	low := int(uint64(fingerprint) * uint64(len(packed)) >> 32)
-	high := low // Requests before low are smaller, those from high on are not.
+	high := low // Widen [low, high] until it contains the result.
 	for step := searchStep; low > 0 && packed[low-1] >= pack(fingerprint, 0); step *= 2 {
 		low, high = max(0, low-step), low-1
 	}
@@ -151,8 +151,8 @@ func interpolationSearch(packed []uint64, fingerprint uint32) int {
 	return low + i
 }
 
-// latest returns the newer of two requests with the same key, or the second one if they are
-// from the same time. An id may be reused after it has expired, and a clock may be set back.
+// latest returns the newer of two records with the same key, or b on a tie. Duplicates occur when an
+// expired id is reused or the clock is set back.
 func latest(a, b *requestRecord) *requestRecord {
 	if b == nil || a != nil && b.bucket < a.bucket {
 		return a
@@ -160,7 +160,8 @@ func latest(a, b *requestRecord) *requestRecord {
 	return b
 }
 
-// readInlineReply returns the request whose result an event has, if it has the key, or nil.
+// readInlineReply returns the record stored in the event at seq, or nil if it does not match key or has
+// expired.
 func readInlineReply(tx *Tx, seq uint64, key requestKey, oldest uint32) *requestRecord {
 	row := tx.row(seq)
 	got, ok := parseInlineReply(row.val)
@@ -175,7 +176,7 @@ func readInlineReply(tx *Tx, seq uint64, key requestKey, oldest uint32) *request
 	return &requestRecord{key: key, bucket: bucket, request: got.request, reply: got.reply}
 }
 
-// load reads all requests in the log since a bucket.
+// load rebuilds the index, starting at bucket from.
 func (a *replyIndex) load(m *Memory, q *dedupCache, tx *Tx, from uint32) {
 	*a = replyIndex{loaded: true, from: from}
 	if m.Mutant.Is(mutant.RequestsForgotten) {
@@ -204,7 +205,7 @@ func (a *replyIndex) load(m *Memory, q *dedupCache, tx *Tx, from uint32) {
 	})
 }
 
-// addList adds a list that was read, unless it is known.
+// addList adds a segment list to the index, ignoring duplicates.
 func (a *replyIndex) addList(l segmentList, requests []byte) {
 	if slices.Contains(a.lists, l) {
 		return
@@ -215,7 +216,7 @@ func (a *replyIndex) addList(l segmentList, requests []byte) {
 	}
 }
 
-// latest returns the last bucket of a result in the last segment.
+// latest returns the newest bucket among the last segment's replies.
 func (a *replyIndex) latest() (bucket uint32) {
 	for _, e := range a.last {
 		bucket = max(bucket, e.bucket)
@@ -242,7 +243,7 @@ func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, request
 	return l, requests
 }
 
-// merge adds more to a sorted slice.
+// merge inserts the values of more into sorted, preserving the order.
 func merge(sorted, more []uint64) []uint64 {
 	slices.Sort(more)
 	i, j := len(sorted)-1, len(more)-1
@@ -269,23 +270,23 @@ func (a *replyIndex) drop(gone []seqRange) {
 // seqRange is an inclusive range of a log.
 type seqRange struct{ from, through uint64 }
 
-// saveInlineReplies saves the results in events before this Step deletes them. The reads are not
-// charged to the Step.
+// saveInlineReplies preserves the inline replies of events that the Step is about to delete. The reads are
+// not charged to the Step.
 func (tx *Tx) saveInlineReplies(from, through uint64) {
 	tx.removed = append(tx.removed, seqRange{from, through})
 	defer func(budget int) { tx.budget = budget }(tx.budget)
 	tx.budget = math.MaxInt
-	ahead := clockCorrections.Has(tx) // If so, times may not be in order.
+	ahead := clockCorrections.Has(tx) // After a clock correction, timestamps may be out of order.
 	tx.eventRows(from, through, true, func(row eventRow) bool { return tx.saveInlineReply(row) || ahead })
 }
 
-// saveInlineReply saves the result in an event, unless its request has expired. It returns false
-// if it has.
+// saveInlineReply preserves an event's inline reply. It does nothing and returns false if the event is
+// older than RequestWindow.
 func (tx *Tx) saveInlineReply(row eventRow) (recent bool) {
 	h := tx.header(row)
 	bucket := bucketOf(time.UnixMilli(h.at))
 	recent = bucket >= bucketOf(tx.now.Add(-RequestWindow.Of(tx.policy)))
-	if a, ok := parseInlineReply(row.val); ok && recent && tx.authorName(h.by) != "" { // Without a name, its author was erased.
+	if a, ok := parseInlineReply(row.val); ok && recent && tx.authorName(h.by) != "" { // An empty name means that the author was erased.
 		user := UserNumber(tx.ref.Tenant, tx.authorName(h.by))
 		tx.saved = append(tx.saved, requestRecord{
 			key: requestKey{user, a.fingerprint ^ mix(user)}, bucket: bucket, request: a.request, reply: bytes.Clone(a.reply),

@@ -13,7 +13,7 @@
 //
 //   - The same rows, call and [Env] give the same outcome, byte for byte.
 //   - A Tx accesses the rows of one entity only.
-//   - A Step that is refused or panics changes nothing.
+//   - A Step that fails or panics changes nothing.
 //   - A retried request gets the first result. Reusing its id with another body is a conflict.
 //   - A tell takes effect exactly once, in order for each pair of entities.
 //   - Seqs start at 1, have no gaps, and are never reused.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"kith/actors/pb"
 )
 
 // An Error is an error that clients receive. Declare one with DefineError. Errors are immutable.
@@ -55,7 +57,7 @@ type Label struct {
 }
 
 // With returns a copy of a declared error with one value for each parameter, in the order of the
-// message. Values are formatted with fmt.Sprint. `make generate` checks their number.
+// message. Values are formatted with fmt.Sprint. TestErrors_AreUsedAsDeclared checks their number.
 func (e *Error) With(values ...any) *Error {
 	params := make(map[string]string, len(values))
 	msg := paramPattern.ReplaceAllStringFunc(e.Msg, func(placeholder string) string {
@@ -101,6 +103,31 @@ func (e *Error) Error() string { return e.Msg }
 func (e *Error) Is(target error) bool {
 	other, ok := target.(*Error)
 	return ok && e != nil && other != nil && e.Reason == other.Reason
+}
+
+// Proto returns the error as a message that a response can contain. It returns nil for nil.
+func (e *Error) Proto() *pb.ErrorInfo {
+	if e == nil {
+		return nil
+	}
+	info := &pb.ErrorInfo{Code: e.Code.String(), Reason: e.Reason, Detail: e.Msg}
+	for _, name := range slices.Sorted(maps.Keys(e.Params)) {
+		info.Params = append(info.Params, &pb.ErrorInfo_Param{Name: name, Value: e.Params[name]})
+	}
+	return info
+}
+
+// ErrorFromProto is the inverse of Error.Proto. An unknown code becomes Internal.
+func ErrorFromProto(info *pb.ErrorInfo) *Error {
+	if info == nil {
+		return nil
+	}
+	code, _ := CodeOfName(info.Code)
+	e := &Error{Code: code, Reason: info.Reason, Msg: info.Detail, Params: map[string]string{}}
+	for _, p := range info.Params {
+		e.Params[p.Name] = p.Value
+	}
+	return e
 }
 
 // Public returns the *Error in err's chain. It returns ErrInternal for any other error, whose text

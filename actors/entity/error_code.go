@@ -2,31 +2,30 @@ package entity
 
 import "fmt"
 
-// A Code classifies an Error for programs. codeTable has its HTTP status and its number in
-// Centrifuge's protocol.
+// A Code is the general category of an Error. It determines the HTTP status and the Centrifuge error code.
 type Code uint8
 
-// Only append: the numbers are in stored rows and in clients.
+// Error codes. Add new codes at the end, because stored rows and clients depend on the values.
 const (
-	Internal     Code = iota // A bug, or the store has failed. Nothing was done. Details are only in the server's log.
+	Internal     Code = iota // A server bug or storage failure. The request had no effect. Details are in the server log.
 	Invalid                  // The request is malformed, or a field has an invalid value.
-	Unauthorized             // There is no valid token.
-	Denied                   // The caller has no permission.
-	NotFound                 // It does not exist, or the caller may not know that it does.
-	Conflict                 // It contradicts the current state, for instance another body for the same request id.
-	TooLarge                 // It exceeds a limit, which the message names.
-	Expired                  // It is too late for this.
-	Exhausted                // There were too many requests just now. Clients retry by themselves, so a quota is TooLarge.
-	Overloaded               // The server is overloaded and did nothing. Try again with the same request id.
-	Unsupported              // There is no such method or media type.
-	Damaged                  // The disk has damaged the stored data. Only a backup has it.
-	Unknown                  // The command may have been executed, but its result was lost or late. Try again with the same request id.
-	Restricted               // The user does not meet a requirement of the tenant yet: see Devices.Requirements.
+	Unauthorized             // The token is missing or invalid.
+	Denied                   // The caller lacks the required permission.
+	NotFound                 // The resource does not exist, or is hidden from the caller.
+	Conflict                 // The request conflicts with the current state, for example by reusing a request id.
+	TooLarge                 // The request exceeds a limit or quota, which the message states.
+	Expired                  // The resource has expired, or the time limit for the action has passed.
+	Exhausted                // A rate limit was exceeded. Clients can retry automatically after a short delay.
+	Overloaded               // The server is overloaded and did not run the request. Retry with the same request id.
+	Unsupported              // The method or media type is not supported.
+	Damaged                  // Stored data is corrupt, and must be restored from a backup.
+	Unknown                  // The command may have run, but its result was lost or timed out. Retry with the same request id.
+	Restricted               // The user has not yet met one of the tenant's requirements. See Devices.Requirements.
 	codes
 )
 
-// codeTable has what clients see of each code. Wire codes below 400 are Centrifuge's; the
-// others are from its range for applications.
+// codeTable maps each Code to its client-visible forms. Wire codes below 400 are defined by Centrifuge.
+// The rest are in its application range.
 var codeTable = [codes]struct {
 	name string
 	http int
@@ -58,16 +57,15 @@ func (c Code) String() string {
 // HTTP returns the HTTP status of the code.
 func (c Code) HTTP() int { return codeTable[c].http }
 
-// Wire returns the code in a Centrifuge reply.
+// Wire returns the error code used in Centrifuge replies.
 func (c Code) Wire() uint32 { return codeTable[c].wire }
 
-// CodeOfWire returns the code with a number in Centrifuge's protocol, and whether there is
-// one.
+// CodeOfWire is the inverse of Code.Wire. It returns false for an unknown number.
 func CodeOfWire(n uint32) (Code, bool) {
 	return findCode(func(c Code) bool { return c.Wire() == n })
 }
 
-// CodeOfName returns the code with a name, and whether there is one.
+// CodeOfName is the inverse of Code.String. It returns false for an unknown name.
 func CodeOfName(name string) (Code, bool) {
 	return findCode(func(c Code) bool { return c.String() == name })
 }

@@ -1,6 +1,6 @@
 package entity
 
-// Errors that any package can return.
+// Errors of the kernel. Features can return the exported ones.
 var (
 	ErrInternal = DefineError(Internal, "internal",
 		"something went wrong on the server; try again later")
@@ -28,4 +28,26 @@ var (
 		"the cursor is not valid; use the one from the previous page, or start from the first page")
 	ErrRequestIDReused = DefineError(Conflict, "request_id_reused",
 		"this request_id was already used for a different request; use a new one")
+	ErrLogNotFound = DefineError(NotFound, "log_not_found",
+		"the event log does not exist, or you cannot read it")
+	errLogTruncated = DefineError(Expired, "log_truncated",
+		"events before seq {floor} are no longer stored; start from that seq, or from the end of the log")
+	errRequestTooExpensive = DefineError(TooLarge, "request_too_expensive",
+		"this request would read or change too much data; split it into smaller requests")
+	ErrMethodNotFound = DefineError(Unsupported, "method_not_found",
+		"this method does not exist; see /docs for the list of methods")
+	errUserHeaderRequired = DefineError(Invalid, "user_header_required",
+		"{method} must be called as a user; set the Kith-User header to a user id")
+	errServerKeyRequired = DefineError(Denied, "server_key_required",
+		"{method} requires a server key, without the Kith-User header")
+	errHTTPOnly = DefineError(Unsupported, "http_only",
+		"{method} is available only over HTTP")
+	errTooManyPendingJobs = DefineError(Overloaded, "too_many_pending_jobs",
+		"your earlier requests are still being processed; try again in a moment")
+	errAssistantHasNoAccount = DefineError(NotFound, "assistant_has_no_account",
+		"this user id belongs to an assistant, and assistants have no account")
+	errTimerUnreadable = DefineError(Unsupported, "timer_unreadable",
+		"this server cannot decode the scheduled request; upgrade it")
+	errNothingToExport = DefineError(NotFound, "nothing_to_export",
+		"cannot export the data of user {user_id}, who does not exist")
 )

@@ -9,7 +9,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A Message is a generated protobuf message with the generated fast paths.
+// A Message is a protobuf message with vtprotobuf's encoding methods.
 type Message interface {
 	proto.Message
 	SizeVT() int
@@ -18,7 +18,7 @@ type Message interface {
 	UnmarshalVT([]byte) error
 }
 
-// A Feature is a named list of parts. Everything that the server can do is in a Feature.
+// A Feature is a named set of handlers, hooks and other parts. Every method belongs to a Feature.
 type Feature struct {
 	Name     string
 	Parts    []Part
@@ -27,26 +27,26 @@ type Feature struct {
 
 // SimHints tells the simulation how to generate requests that succeed. Servers ignore it.
 type SimHints struct {
-	// Values has the usual values of request fields, by field name: texts, numbers, or names
-	// of an enum's values.
+	// Values maps request field names to typical values: strings, numbers or enum value names.
 	Values map[string][]string
-	// TextEntity is the type of the text entity that marks messages of the feature. The seqs in
-	// requests are then those of such messages. Empty: of any messages.
+	// TextEntity is the type of text entity that marks the feature's messages. If set, generated requests
+	// refer only to such messages.
 	TextEntity string
-	// Sequence has methods that random requests seldom combine. When many users come to one
-	// conversation, all of them call these methods, in this order.
+	// Sequence lists methods that random requests rarely combine. When the simulation brings many users
+	// into one conversation, each calls these methods in order.
 	Sequence []string
 }
 
-// A Part is what Command, Query, Before, After, OnChange, ConsumedBy, Kind, Define or Verify returns.
+// A Part is one component of a Feature. Create it with Command, Query, Before, After, OnChange,
+// ConsumedBy, Kind, Define or Verify.
 type Part struct {
-	in      proto.Message // the request or the event that it handles
+	in      proto.Message // the request or event type handled
 	out     proto.Message // methods only
 	command func(*Tx, proto.Message) (proto.Message, error)
 	query   func(*View, proto.Message) (proto.Message, error)
 	before  func(*Tx, proto.Message) error
 	after   func(*Tx, proto.Message) error
-	outside bool // it is handled outside of this server
+	outside bool // handled by an external server
 
 	consumer    *Consumer   // ConsumedBy only
 	change      *policyHook // OnChange only
@@ -56,11 +56,11 @@ type Part struct {
 	rules *KindRules
 	check Check
 
-	defines, value any // Define only: a definitionKey, and what it stands for
+	defines, value any // Define only: a definitionKey and its value
 }
 
-// Command makes h the handler of the rpc whose request is Req. An entity runs its commands
-// one at a time; they may change its rows.
+// Command registers h as the handler of the RPC with request type Req. Commands can change an entity's
+// rows, and run one at a time per entity.
 func Command[Req, Resp proto.Message](h func(*Tx, Req) (Resp, error)) Part {
 	var in Req
 	var out Resp
@@ -69,8 +69,8 @@ func Command[Req, Resp proto.Message](h func(*Tx, Req) (Resp, error)) Part {
 	}}
 }
 
-// Query is like Command for an rpc that changes nothing. Queries read the durable view, do
-// not wait for commands, and do not use the entity's memory.
+// Query registers h as the handler of a read-only RPC. Queries read the durable view, so they neither wait
+// for commands nor use the entity's in-memory state.
 func Query[Req, Resp proto.Message](h func(*View, Req) (Resp, error)) Part {
 	var in Req
 	var out Resp
@@ -79,29 +79,31 @@ func Query[Req, Resp proto.Message](h func(*View, Req) (Resp, error)) Part {
 	}}
 }
 
-// External declares that the rpc whose request is Req is a question that a command may Ask a server
-// outside of this one.
+// External declares that an external server handles the RPC with request type Req. Commands call it with
+// Ask.
 func External[Req, Resp proto.Message]() Part {
 	var in Req
 	var out Resp
 	return Part{in: in, out: out, outside: true}
 }
 
-// Before makes h run before a command, which it can refuse. Hooks run in the order of the
-// list of features.
+// Before registers a hook that runs before a command and can reject it. Hooks run in the order in which
+// features are listed.
 func Before[Req proto.Message](h func(*Tx, Req) error) Part {
 	var in Req
 	return Part{in: in, before: func(tx *Tx, m proto.Message) error { return h(tx, m.(Req)) }}
 }
 
-// After makes h run when an event or a signal is emitted, in the same transaction, which it can refuse.
+// After registers a hook that runs in the same transaction when an event or signal is emitted. An error
+// from h fails the command.
 func After[Event proto.Message](h func(*Tx, Event) error) Part {
 	var in Event
 	return Part{in: in, after: func(tx *Tx, m proto.Message) error { return h(tx, m.(Event)) }}
 }
 
-// OnChange makes h run on every entity of a kind after the server has started with another value of
-// a policy key. Use it to set timers again that depend on the key. It may also run at other times.
+// OnChange registers a hook that runs on every entity of a kind after the server starts with a new value
+// for key. Use it to reschedule timers that depend on the key. The hook may also run when nothing has
+// changed.
 func OnChange(key policy.Duration, kind pb.Kind, h func(*Tx)) Part {
 	return Part{change: &policyHook{key, kind, h}}
 }
@@ -112,15 +114,15 @@ type policyHook struct {
 	run  func(*Tx)
 }
 
-// OnClockBack makes h run on an entity of a kind that has had an event while the clock was ahead, in its first Step
-// after the correction. Use it to undo what that clock has done to rows without a timer. A sweep is such a Step, and
-// the correction starts one.
+// OnClockBack registers a hook for entities that emitted an event while the clock was ahead. It runs in
+// the entity's first Step after the correction, at the latest in the sweep that the correction triggers.
+// Use it to repair timestamps in rows that have no timer.
 func OnClockBack(kind pb.Kind, h func(*Tx)) Part { return Part{kind: kind, onClockBack: h} }
 
-// Kind has the rules for one kind of entity. Each kind needs them exactly once.
+// Kind registers the rules for a kind of entity. Each kind must be registered exactly once.
 func Kind(kind pb.Kind, rules KindRules) Part { return Part{kind: kind, rules: &rules} }
 
-// A definition is a value that a feature has defined.
+// A definition is a value registered with Define.
 type definition struct {
 	feature string
 	value   any
@@ -129,15 +131,13 @@ type definition struct {
 // A definitionKey is the name of a definition whose value is a T.
 type definitionKey[T any] string
 
-// Define gives a value a name, with which Defined returns it. So code that features share can
-// have rules that each feature declares in its own folder. The names of values of one type must
-// differ.
+// Define registers a named value for Defined to look up. This lets shared code apply rules that individual
+// features declare. Names must be unique per type.
 func Define[T any](name string, value T) Part {
 	return Part{defines: definitionKey[T](name), value: value}
 }
 
-// Defined returns the value of type T that a feature has defined with a name. If there is none,
-// ok is false.
+// Defined returns the value of type T that was registered under name, and whether it exists.
 func Defined[T any](v Viewer, name string) (value T, ok bool) {
 	value, ok = v.view().reg.defined[definitionKey[T](name)].value.(T)
 	return value, ok
@@ -150,7 +150,7 @@ func (r *Registry) addDefinitions(features []Feature) (errs []error) {
 				continue
 			}
 			if other, taken := r.defined[p.defines]; taken {
-				errs = append(errs, fmt.Errorf("%s and %s both define %T %q; one of them needs another name", other.feature, f.Name, p.value, p.defines))
+				errs = append(errs, fmt.Errorf("%s and %s both define %T %q; rename one of them", other.feature, f.Name, p.value, p.defines))
 				continue
 			}
 			r.defined[p.defines] = definition{f.Name, p.value}

@@ -10,47 +10,45 @@ import (
 	"kith/actors/pb"
 )
 
-// KindRules has everything that the kernel and the gateway need to know about a kind of
-// entity. The functions must be pure.
+// KindRules describes a kind of entity to the kernel and the gateway. Its functions must be pure.
 type KindRules struct {
-	// Number returns the number of the entity with a client's id, or 0 if the id is invalid.
-	// nil: the id is the number.
+	// Number maps a client-visible id to an entity number, or to 0 if the id is invalid. If Number is nil,
+	// the id is the number itself.
 	Number func(t Tenant, id string) uint64
-	// Channel is the prefix of the channels in which clients receive the logs, such as "c:".
-	// The id follows. Empty: clients do not receive these logs.
+	// Channel is the prefix, such as "c:", that forms a channel name with the entity's id. If it is empty,
+	// clients cannot receive the log.
 	Channel string
-	// ShortLived reports whether an entity is usually called once and then not for a long time.
+	// ShortLived reports whether entities of this kind are usually idle for a long time after each call.
 	ShortLived bool
 
 	// ReadScope returns the part of the log that the viewer may read.
 	ReadScope func(v *View, viewer Caller) ReadScope
-	// Author returns the number that events by c store, or 0 if they store none.
+	// Author returns the author number to store in c's events, or 0 for no author.
 	Author func(v Viewer, c Caller) uint32
-	// Name returns the user id of an author's number, or "".
+	// Name returns the user id for an author number, or "".
 	Name func(v Viewer, number uint32) string
-	// Member returns the number that rows have for somebody in place of their user id, and
-	// whether they may know what is stored about them here. nil: rows have user ids, and people
-	// may know.
+	// Member returns the number that identifies a user in this entity's rows, and whether the user may see
+	// the data stored about them. If Member is nil, rows contain user ids and users may see their data.
 	Member func(v *View, who Caller) (number uint32, knows bool)
-	// Audience returns who receives an event that is emitted now.
+	// Audience returns the recipients of an event emitted now.
 	Audience func(v Viewer) *Audience
-	// Redaction returns how much of an event that is emitted now its audience may not learn. nil: they may learn all.
+	// Redaction returns how much of a new event to hide from its audience. If nil, nothing is hidden.
 	Redaction func(tx *Tx, body Message) Redaction
 
-	// Expire deletes the messages in a range of the log, because the tenant no longer keeps them.
-	// It must emit an event that names the range. nil: these logs have no messages.
+	// Expire deletes a range of messages whose retention period has ended, and must emit an event for the
+	// range. It is nil for kinds without messages.
 	Expire func(tx *Tx, from, through uint64)
-	// CheckErased returns an error if the entity was erased and does not run this command any more. Without
-	// a command it only says whether the entity was erased. nil: these entities never are.
+	// CheckErased returns an error if the entity was erased and no longer accepts req. With a nil req, it
+	// fails for any erased entity. It is nil for kinds that are never erased.
 	CheckErased func(v Viewer, req proto.Message) error
-	// OnRefusedTell runs when an entity has refused a tell. If it was erased, it answers the sender, who may
-	// know something about it. nil: nothing happens.
+	// OnRefusedTell, if set, runs after the entity rejects a tell. An erased entity uses it to notify the
+	// sender, which may still store data about it.
 	OnRefusedTell func(tx *Tx, from Ref)
 
-	// PushToMembers reports whether events are sent to all members, and not only to subscribers. nil:
-	// they are.
+	// PushToMembers reports whether events are sent to all members rather than only to subscribers. If
+	// nil, they are sent to all members.
 	PushToMembers func(v *View) bool
-	// Subscriptions yields the other logs whose events the user of this log receives. nil: none.
+	// Subscriptions, if set, yields the other logs whose events this user receives.
 	Subscriptions func(v *View, yield func(Subscription) bool)
 }
 
@@ -73,7 +71,7 @@ func (r *Registry) addKinds(features []Feature) (errs []error) {
 				continue
 			}
 			if r.kinds[p.kind] != nil {
-				errs = append(errs, fmt.Errorf("%s: %s has rules already", f.Name, p.kind))
+				errs = append(errs, fmt.Errorf("%s: duplicate rules for %s", f.Name, p.kind))
 			}
 			r.kinds[p.kind] = p.rules
 			prefix := p.rules.Channel
@@ -81,7 +79,7 @@ func (r *Registry) addKinds(features []Feature) (errs []error) {
 				continue
 			}
 			if other, taken := channels[prefix]; taken || strings.IndexByte(prefix, ':') != len(prefix)-1 {
-				errs = append(errs, fmt.Errorf("%s: channels of %s begin with %q; it must end with its only colon, and be no other kind's (%s)", f.Name, p.kind, prefix, other))
+				errs = append(errs, fmt.Errorf("%s: %s has the channel prefix %q, which must end in its only colon and be unique (other kind: %s)", f.Name, p.kind, prefix, other))
 			}
 			channels[prefix] = p.kind
 		}
@@ -89,14 +87,14 @@ func (r *Registry) addKinds(features []Feature) (errs []error) {
 	return errs
 }
 
-// ShortLived reports whether an entity is usually called once and then not for a long time.
+// ShortLived reports whether entities of this kind are usually idle for a long time after each call.
 func (r *Registry) ShortLived(ref Ref) bool {
 	rules := r.kinds[ref.Kind]
 	return rules != nil && rules.ShortLived
 }
 
-// Channel returns the name of the channel in which clients receive the log of an entity, or
-// "" if they cannot. id is the client's id of the entity. It is ignored if that is its number.
+// Channel returns the channel name for an entity's log, or "" if clients cannot receive the log. id is the
+// entity's client-visible id, and is ignored for kinds with numeric ids.
 func (r *Registry) Channel(ref Ref, id string) string {
 	rules := r.kinds[ref.Kind]
 	switch {
@@ -105,12 +103,12 @@ func (r *Registry) Channel(ref Ref, id string) string {
 	case rules.Number != nil:
 		return rules.Channel + id
 	}
-	var room [32]byte // 2 → 1 allocs; each event needs its name.
+	var room [32]byte // 2 → 1 allocs; this runs for every event.
 	return string(strconv.AppendUint(append(room[:0], rules.Channel...), ref.ID, 10))
 }
 
-// ParseChannel returns the entity whose log has this channel. If the name is invalid, ok is false, but
-// ref has the kind if the prefix belongs to one.
+// ParseChannel returns the entity that a channel name refers to. For an invalid name, ok is false, but
+// ref.Kind is still set if the prefix is known.
 func (r *Registry) ParseChannel(t Tenant, channel string) (ref Ref, ok bool) {
 	colon := strings.IndexByte(channel, ':') + 1
 	prefix, id := channel[:colon], channel[colon:]
@@ -121,7 +119,7 @@ func (r *Registry) ParseChannel(t Tenant, channel string) (ref Ref, ok bool) {
 		ref = Ref{Tenant: t, Kind: kind}
 		if rules.Number != nil {
 			ref.ID = rules.Number(t, id)
-		} else if id != "" && '1' <= id[0] && id[0] <= '9' { // A leading zero or sign would be a second name.
+		} else if id != "" && '1' <= id[0] && id[0] <= '9' { // Reject a leading zero or sign, so that names are unique.
 			ref.ID, _ = strconv.ParseUint(id, 10, 64)
 		}
 		return ref, ref.ID != 0 && ref.ID < 1<<NumberBits

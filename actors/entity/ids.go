@@ -6,43 +6,42 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of the ids that clients and tokens contain. They are in the keys of rows and in log
-// lines, so they must be short.
+// Length limits for client-supplied ids, which appear in row keys and log lines.
 const (
 	MaxUserIDBytes    = 64
 	MaxDeviceBytes    = 64
 	MaxRequestIDBytes = 64
 )
 
-// The rules below as sentences, for error messages.
+// Descriptions of the id formats, for error messages.
 const (
 	UserIDRule    = "a user id must be 1 to 64 bytes of printable UTF-8, without spaces or colons"
 	DeviceRule    = "a device id must be 1 to 64 bytes of printable UTF-8, without spaces"
-	RequestIDRule = "a request id has at most 64 bytes of UTF-8 and no zero byte"
+	RequestIDRule = "a request id must be at most 64 bytes of UTF-8, without NUL characters"
 )
 
-// ValidUserID reports whether id can be the id of a user (UserIDRule). A colon separates the
-// parts of a channel's name. Invisible characters would make two ids look the same.
+// ValidUserID reports whether id satisfies UserIDRule. Colons are reserved as separators in channel names,
+// and invisible characters would allow lookalike ids.
 func ValidUserID(id string) bool {
 	return len(id) <= MaxUserIDBytes && printable(id) && !strings.Contains(id, ":")
 }
 
-// ValidDevice reports whether id can be the id of a device (DeviceRule).
+// ValidDevice reports whether id satisfies DeviceRule.
 func ValidDevice(id string) bool {
 	return len(id) <= MaxDeviceBytes && printable(id)
 }
 
-// DeviceName returns what people recognize a device by, or "".
+// DeviceName returns a device's display name, or "" if model and os are both empty.
 func DeviceName(model, os string) string { return strings.Trim(model+", "+os, ", ") }
 
-// ValidRequestID reports whether id can be a request id (RequestIDRule). It may be empty:
-// then the request cannot be retried safely.
+// ValidRequestID reports whether id satisfies RequestIDRule. An empty id is valid, but such a request is
+// not safe to retry.
 func ValidRequestID(id string) bool {
 	return len(id) <= MaxRequestIDBytes && utf8.ValidString(id) && strings.IndexByte(id, 0) < 0
 }
 
-// printable reports whether s is not empty and has only visible characters. The replacement
-// character is refused, because it stands for invalid bytes.
+// printable reports whether s is non-empty and contains only visible characters. It rejects U+FFFD, which
+// indicates invalid UTF-8.
 func printable(s string) bool {
 	for _, r := range s {
 		if r == utf8.RuneError || r == ' ' || !unicode.IsPrint(r) {
@@ -52,7 +51,7 @@ func printable(s string) bool {
 	return s != ""
 }
 
-// Truncate returns the longest beginning of a text that has at most most bytes and only whole characters.
+// Truncate shortens text to at most limit bytes without splitting a UTF-8 sequence.
 func Truncate(text string, limit int) string {
 	if len(text) <= limit {
 		return text

@@ -16,15 +16,15 @@ import (
 // entity's durable events in order and at least once, and never delays a commit. Package host runs
 // it.
 type Consumer struct {
-	Name     string          // "webhooks"; how far it has come is stored under this name
-	Events   []proto.Message // it gets events of these types
-	Backfill bool            // a new consumer also gets all events that are still in the logs
-	Index    *Index          // set if it keeps the index; then the host runs it without a handler
-	// StartEvent is a type of event. The consumer gets nothing of a tenant before the first one, so it costs nothing
-	// where it is not used. nil: it follows from the start.
+	Name     string          // such as "webhooks"; progress is stored under this name
+	Events   []proto.Message // the event types to receive
+	Backfill bool            // a new consumer also receives all existing events
+	Index    *Index          // set for the indexer, which the host runs without a handler
+	// StartEvent, if set, disables the consumer for a tenant until the tenant's first event of this type.
+	// An unused consumer therefore costs nothing.
 	StartEvent proto.Message
-	// Concurrent gives it each event without waiting for the one before, and lets it take its time. Its events never move to
-	// the outbox, so it must end each within seconds. Up to MaxConcurrentEvents are in progress.
+	// Concurrent delivers each event without waiting for the previous one, up to MaxConcurrentEvents at a
+	// time. Slow events never move to the outbox, so the handler must finish each within seconds.
 	Concurrent bool
 
 	from   uint32
@@ -32,14 +32,13 @@ type Consumer struct {
 	number uint64
 }
 
-// MaxConcurrentEvents bounds the events that a Consumer with Concurrent has at one time. 131,072: what the busiest server has in
-// four seconds, and about 20 MB.
+// MaxConcurrentEvents limits the in-flight events of a Concurrent consumer. It covers 4 seconds of peak
+// load, and uses about 20 MB.
 const MaxConcurrentEvents = 128 << 10
 
 // ConsumedBy declares a consumer.
 func ConsumedBy(f Consumer) Part { return Part{consumer: &f} }
 
-// addConsumers adds the consumers of the features.
 func (r *Registry) addConsumers(features []Feature) (errs []error) {
 	for _, f := range features {
 		for _, p := range f.Parts {
@@ -51,7 +50,7 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 			for _, e := range consumer.Events {
 				t := r.events.byName[e.ProtoReflect().Descriptor().FullName()]
 				if t == nil || t.Class == pb.Class_SIGNAL {
-					errs = append(errs, fmt.Errorf("%s: the consumer %s wants %s, which is no event in a log", f.Name, consumer.Name, e.ProtoReflect().Descriptor().Name()))
+					errs = append(errs, fmt.Errorf("%s: consumer %s subscribes to %s, which is not a durable event", f.Name, consumer.Name, e.ProtoReflect().Descriptor().Name()))
 					continue
 				}
 				consumer.types[t.Number] = true
@@ -60,10 +59,10 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 				consumer.from = r.events.byName[consumer.StartEvent.ProtoReflect().Descriptor().FullName()].Number
 			}
 			if r.consumers[consumer.Name] != nil || consumer.Name == "" {
-				errs = append(errs, fmt.Errorf("%s: the consumer %q needs a name of its own", f.Name, consumer.Name))
+				errs = append(errs, fmt.Errorf("%s: consumer name %q is empty or already in use", f.Name, consumer.Name))
 			}
 			if consumer.Index != nil && r.Indexer() != nil {
-				errs = append(errs, fmt.Errorf("%s: the consumer %s keeps the index already", f.Name, r.Indexer().Name))
+				errs = append(errs, fmt.Errorf("%s: consumer %s already maintains the index", f.Name, r.Indexer().Name))
 			}
 			r.consumers[consumer.Name] = &consumer
 		}
@@ -71,13 +70,13 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 	return errs
 }
 
-// Consumer returns the consumer with a name, or nil.
+// Consumer returns the named consumer, or nil.
 func (r *Registry) Consumer(name string) *Consumer { return r.consumers[name] }
 
-// Consumes reports whether the consumer gets events of a type.
+// Consumes reports whether the consumer receives events of the given type.
 func (f *Consumer) Consumes(eventType uint32) bool { return f.types[eventType] }
 
-// StartsWith reports whether a type of event is that of StartEvent.
+// StartsWith reports whether eventType is the consumer's StartEvent.
 func (f *Consumer) StartsWith(eventType uint32) bool {
 	return f.StartEvent != nil && f.from == eventType
 }
@@ -101,10 +100,10 @@ func (t *Tell) Store() Write { return appendOutbox(nil, []*Tell{t})[0] }
 type JournalEntry struct {
 	Ref  Ref
 	Seq  uint64
-	Type uint32 // the number of its type; 0: unknown
+	Type uint32 // event type number; 0 if unknown
 }
 
-// Progress says how far a consumer has come.
+// Progress is a consumer's stored position.
 type Progress = pb.ConsumerProgress
 
 var journals = TableBy[pb.JournalKey]()
@@ -113,18 +112,18 @@ func journalKey(commit uint64) []byte {
 	return pb.JournalKey{Commit: commit}.AppendTo(nodeKey(journals.num))
 }
 
-// A Journal collects the events of one commit that somebody follows.
+// A Journal collects the events of one commit that have a consumer.
 type Journal struct{ row pb.Journal }
 
-// Add adds an event.
+// Add appends an event to the journal.
 func (j *Journal) Add(e *Event) {
 	r := &j.row
 	r.Tenants, r.Kinds = append(r.Tenants, uint32(e.Ref.Tenant)), append(r.Kinds, uint32(e.Ref.Kind))
 	r.Entities, r.Seqs, r.Types = append(r.Entities, e.Ref.ID), append(r.Seqs, e.Seq), append(r.Types, e.Type.Number)
 }
 
-// Row returns the write that stores the events, and whether there are any. Then the Journal is
-// empty again.
+// Row returns the write that stores the collected events, and resets the Journal. It returns false if
+// there are none.
 func (j *Journal) Row(commit uint64) (Write, bool) {
 	r := &j.row
 	if len(r.Seqs) == 0 {
@@ -138,10 +137,9 @@ func (j *Journal) Row(commit uint64) (Write, bool) {
 	return Write{Key: journalKey(commit), Val: val}, true
 }
 
-var errJournalRow = errors.New("a row of the journal is damaged")
+var errJournalRow = errors.New("corrupt journal row")
 
-// ReadJournal yields the events that commits after a given one have written to the journal,
-// commit by commit.
+// ReadJournal yields the journal entries of each commit later than after, in order.
 func ReadJournal(rows Reader, after uint64, yield func(commit uint64, events []JournalEntry) bool) error {
 	var bad error
 	err := rows.Scan(journalKey(after+1), journalEnd(), false, func(key, val []byte) bool {
@@ -172,8 +170,7 @@ func LastJournal(rows Reader) (commit uint64, err error) {
 	return commit, err
 }
 
-// DropJournal returns the write that deletes what commits up to a given one have written to the
-// journal.
+// DropJournal returns the write that deletes the journal up to and including the given commit.
 func DropJournal(through uint64) Write {
 	return Write{Key: journalKey(0), End: journalKey(through + 1)}
 }
@@ -183,17 +180,17 @@ func journalEnd() []byte { return prefixEnd(nodeKey(journals.num)) }
 // ReadLogs yields the events of all logs after a key, in the order of their keys. Their bodies are
 // not decoded.
 func ReadLogs(rows Reader, from Key, yield func(key Key, e JournalEntry) bool) error {
-	next, end := append(Key(nil), from...), Key{0xFF, 0xFF} // The node's own rows.
+	next, end := append(Key(nil), from...), Key{0xFF, 0xFF} // Stop before the node's own rows.
 	for next = append(next, 0); next != nil; {
 		lower, bad := next, error(nil)
 		next = nil
 		err := rows.Scan(lower, end, false, func(key, val []byte) bool {
 			ref, at := RefOfKey(key), tableAt(key)
 			if table, _, _ := splitTable(key, at); at == systemPrefixBytes {
-				next = prefixEnd(key[:systemPrefixBytes]) // The rows of a shard come before those of its entities.
+				next = prefixEnd(key[:systemPrefixBytes]) // Skip the shard's own rows, which precede its entities.
 				return false
 			} else if table != logTable {
-				next = prefixEnd(key[:refBytes]) // The log is the first table of an entity.
+				next = prefixEnd(key[:refBytes]) // Skip to the next entity: the log is always the first table.
 				return false
 			}
 			seq := binary.BigEndian.Uint64(key[len(key)-8:])
@@ -211,10 +208,11 @@ func ReadLogs(rows Reader, from Key, yield func(key Key, e JournalEntry) bool) e
 	return nil
 }
 
-// Before reports whether ReadLogs yields an event after a key.
+// Before reports whether the event is at or before key, so that ReadLogs would skip it when resuming from
+// key.
 func (e JournalEntry) Before(key Key) bool { return string(logKey(nil, e.Ref, e.Seq)) <= string(key) }
 
-// EventAt returns an event as the server itself may see it, or nil if it is no longer in its log.
+// EventAt returns an event without visibility filtering, or nil if it is no longer in its log.
 func (r *Registry) EventAt(rows Reader, e JournalEntry, pol *policy.Policy) (event *Event, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {

@@ -9,26 +9,27 @@ import (
 	"kith/actors/pb"
 )
 
-// An Index has rows that are computed from the logs of one kind of entity, so that queries can find something in them.
-// They are in a store of their own on each node, which is in no backup and can be thrown away at any time. So a query
-// must expect them to be late or missing, and must read in the log whatever they lead it to.
+// An Index is a set of lookup rows derived from the logs of one kind of entity. Each node keeps it in a
+// separate store, which is not backed up and can be discarded at any time. Queries must tolerate stale or
+// missing rows, and must confirm each hit by reading the log.
 type Index struct {
 	On      pb.Kind
-	Version uint32 // of the rows; an index with another one is built anew
+	Version uint32 // row format version; changing it rebuilds the index
 
-	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.IndexRow. It should
-	// end after some milliseconds: with more, it is called again when they are stored, with the changes that it has left in
-	// the delta. It may get the same delta twice, and its view may have later events. The view has no tenant's policy.
+	// Update returns the writes that bring an entity's index rows up to date, keyed as in View.IndexRow.
+	// It should return within a few milliseconds. If more is true, it is called again with the remaining
+	// delta once the writes are stored. It must be idempotent. The view may contain events newer than the
+	// delta, and has no tenant policy.
 	Update func(v *View, delta *IndexDelta) (writes []Write, more bool)
 }
 
 // IndexDelta lists the events of one log that the index has not processed yet.
 type IndexDelta struct {
-	Last    uint64   // seq of the last event that the consumer wants
-	Changes []uint64 // seqs of those events that are no messages
+	Last    uint64   // seq of the last event to index
+	Changes []uint64 // seqs of the non-message events
 }
 
-// Indexer returns the consumer that keeps the index, or nil.
+// Indexer returns the consumer that maintains the index, or nil.
 func (r *Registry) Indexer() *Consumer {
 	for _, f := range r.consumers {
 		if f.Index != nil {
@@ -45,8 +46,8 @@ func (r *Registry) AddToDelta(delta *IndexDelta, e JournalEntry) {
 	}
 }
 
-// UpdateIndex runs the Update of an index. rows is the durable view. After a fault the writes delete all rows about the entity,
-// because they may have something that it has deleted.
+// UpdateIndex runs ix.Update on the durable view rows. After a fault, the returned writes remove the
+// entity from the index, because stale rows could retain deleted content.
 func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, delta *IndexDelta) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
@@ -64,7 +65,7 @@ func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, delta *In
 	return writes, more, nil
 }
 
-// IndexRow returns a row that the index has about this entity, or nil. It is only for queries.
+// IndexRow returns one of this entity's index rows, or nil. Only queries may call it.
 func (v *View) IndexRow(key []byte) []byte {
 	if v.query.Index == nil {
 		return nil
@@ -76,7 +77,8 @@ func (v *View) IndexRow(key []byte) []byte {
 	return val
 }
 
-// ScanIndex yields the rows of the index about this entity whose keys are in [lower, upper). They are valid until yield returns.
+// ScanIndex yields this entity's index rows with keys in [lower, upper). The slices are valid until yield
+// returns.
 func (v *View) ScanIndex(lower, upper []byte, yield func(key, val []byte)) {
 	if v.query.Index == nil {
 		return
@@ -94,16 +96,16 @@ func (v *View) indexKey(key []byte) []byte {
 	return append(refKey(make([]byte, 0, refBytes+len(key)), v.ref), key...)
 }
 
-// ProgressKey returns the key at which an index says how far it has come. The index of another store, or of another
-// version, has no such row.
+// ProgressKey returns the key that stores the indexer's progress. It includes the store's incarnation and
+// the index version, so a mismatched index appears to have no progress.
 func (ix *Index) ProgressKey(incarnation uint64) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{0xFF, 0xFF}, incarnation), ix.Version)
 }
 
-// deltaPrefix begins the keys of the rows in which an index keeps the delta that it has not taken in yet.
+// deltaPrefix is the key prefix of the index's unprocessed deltas.
 var deltaPrefix = []byte{0xFF, 0xFE}
 
-// IndexDeltaRow returns the write that keeps the delta of an entity in an index, or with nil deletes them.
+// IndexDeltaRow returns the write that stores an entity's delta, or deletes it if delta is nil.
 func IndexDeltaRow(ref Ref, delta *IndexDelta) Write {
 	w := Write{Key: refKey(slices.Clone(deltaPrefix), ref)}
 	if delta != nil {
@@ -115,7 +117,7 @@ func IndexDeltaRow(ref Ref, delta *IndexDelta) Write {
 	return w
 }
 
-// ReadIndexDeltas yields all deltas that an index keeps.
+// ReadIndexDeltas yields all deltas stored in the index.
 func ReadIndexDeltas(index Reader, yield func(Ref, IndexDelta)) error {
 	return index.Scan(deltaPrefix, prefixEnd(deltaPrefix), false, func(key, val []byte) bool {
 		var delta IndexDelta
@@ -130,10 +132,11 @@ func ReadIndexDeltas(index Reader, yield func(Ref, IndexDelta)) error {
 	})
 }
 
-// Unindex returns the write that deletes all rows of an index about an entity.
+// Unindex returns the write that deletes all of an entity's index rows.
 func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: prefixEnd(refKey(nil, ref))} }
 
-// NextLog returns the first entity with a log after a key, and the key after that log. It is nil if there is none.
+// NextLog returns the first entity with a log after from, and the key to resume from. next is nil if no
+// logs remain.
 func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {
 	err = ReadLogs(rows, from, func(_ Key, e JournalEntry) bool {
 		ref, next = e.Ref, logKey(nil, e.Ref, math.MaxUint64)
@@ -142,7 +145,7 @@ func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {
 	return ref, next, err
 }
 
-// FractionBefore returns about which share of all entities comes before a key of NextLog, from 0 to 1.
+// FractionBefore estimates the fraction of entities, from 0 to 1, that precede a key returned by NextLog.
 func FractionBefore(key Key) float64 {
 	if len(key) < refBytes {
 		return 0

@@ -14,8 +14,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Shards is the number of parts of the key space. It can never change for a store. In a
-// cluster, shards are what moves between servers.
+// Shards is the number of partitions of the key space. It cannot change for an existing store.
 const Shards = 64
 
 // A Key is an encoded part of a row's key. Tables have generated types for their keys;
@@ -29,7 +28,7 @@ func (r Ref) Shard() uint16 {
 	return uint16(mix(h) % Shards)
 }
 
-// mix is the finaliser of splitmix64. Source: Steele, Lea, Flood: "Fast
+// mix is the finalizer of splitmix64. Source: Steele, Lea, Flood: "Fast
 // splittable pseudorandom number generators", OOPSLA 2014.
 func mix(h uint64) uint64 {
 	h += 0x9e3779b97f4a7c15
@@ -41,7 +40,7 @@ func mix(h uint64) uint64 {
 // refBytes is the length of an entity's address in keys.
 const refBytes = 2 + 4 + 1 + 8
 
-// usualKeyBytes is room for most keys, which would otherwise grow three times.
+// usualKeyBytes is the initial capacity of a key buffer. It avoids three reallocations for most keys.
 const usualKeyBytes = 32
 
 // refKey appends shard(2) tenant(4) kind(1) id(8): the start of an entity's
@@ -83,11 +82,10 @@ func prefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// A KeyPart is a part of a row's key, formatted for people.
+// A KeyPart is a component of a row's key, formatted for display.
 type KeyPart struct{ Name, Value string }
 
-// keyNames returns the names of the parts of a table's keys: those in its declaration, or
-// their kinds.
+// keyNames returns the declared names of a table's key parts, falling back to their type names.
 func keyNames(t *pb.Table) []string {
 	if len(t.Names) > 0 {
 		return t.Names
@@ -105,12 +103,12 @@ func checkKey(t *pb.Table, k Key) error {
 	for i, p := range t.Key {
 		n := partBytes(p, rest)
 		if n < 0 {
-			return fmt.Errorf("the key 0x%x ends before its %s does", []byte(k), keyNames(t)[i])
+			return fmt.Errorf("key 0x%x is truncated in part %s", []byte(k), keyNames(t)[i])
 		}
 		rest = rest[n:]
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("the key 0x%x goes on for %d bytes after its last part", []byte(k), len(rest))
+		return fmt.Errorf("key 0x%x has %d trailing bytes", []byte(k), len(rest))
 	}
 	return nil
 }
@@ -137,7 +135,7 @@ func keyParts(t *pb.Table, k Key) []KeyPart {
 	return parts
 }
 
-// rowName describes a row for people.
+// rowName returns a human-readable description of a row.
 func rowName(d protoreflect.MessageDescriptor, k Key) string {
 	var b strings.Builder
 	b.WriteString("the row ")
@@ -168,7 +166,6 @@ func partBytes(p pb.Table_Part, k Key) int {
 	return size
 }
 
-// formatKeyPart formats a part.
 func formatKeyPart(p pb.Table_Part, part Key) string {
 	switch p {
 	case pb.Table_REST:
@@ -195,11 +192,11 @@ func (r Ref) key() pb.Entity { return pb.Entity{Tenant: uint32(r.Tenant), Kind: 
 
 func refOf(e pb.Entity) Ref { return Ref{Tenant(e.Tenant), e.Kind, e.Number} }
 
-// systemPrefixBytes is the position of the table's number in the key of a row that belongs to a shard
-// or to the node. It comes after the shard, and the tenant and the kind, which are 0.
+// systemPrefixBytes is the offset of the table number in the keys of shard and node rows. It follows the
+// shard, a zero tenant and a zero kind.
 const systemPrefixBytes = 7
 
-// entityPrefixBytes is that position in the key of a row of an entity, after refKey.
+// entityPrefixBytes is the offset of the table number in the keys of entity rows.
 const entityPrefixBytes = 15
 
 // tableAt returns the position of the table's number in a key.
@@ -210,7 +207,7 @@ func tableAt(key []byte) int {
 	return entityPrefixBytes
 }
 
-// RefOfKey returns the entity of a key, or zero if it belongs to none.
+// RefOfKey returns the entity that owns a key, or the zero Ref if the key is too short.
 func RefOfKey(key []byte) Ref {
 	if len(key) < entityPrefixBytes {
 		return Ref{}
@@ -222,7 +219,7 @@ func RefOfKey(key []byte) Ref {
 	}
 }
 
-// splitTable reads the table's number at a position of a key, and returns the rest.
+// splitTable decodes the table number at offset at, and returns the rest of the key.
 func splitTable(key []byte, at int) (table uint32, rest Key, ok bool) {
 	switch {
 	case len(key) <= at:

@@ -18,9 +18,9 @@ import (
 
 // A Head is the end of an entity's log.
 type Head struct {
-	Seq     uint64 // of the last event; 0: the entity does not exist
+	Seq     uint64 // seq of the last event; 0 if the entity does not exist
 	Ordinal uint64 // the number of history events so far
-	Message uint64 // seq of the last history event; 0: none
+	Message uint64 // seq of the last history event, or 0
 	At      int64  // time of the last event, in Unix milliseconds
 }
 
@@ -28,10 +28,11 @@ type Head struct {
 type ReadScope struct {
 	Intervals []*pb.Interval // sorted, inclusive; only the last one may be open (through 0)
 	Hidden    func(seq uint64) bool
-	Since     uint64 // the last seq when the viewer last joined
-	// SignalsOnly means that the viewer's channel has only signals: for their sessions the log is empty. They read it with queries.
+	Since     uint64 // the log's head when the viewer last joined
+	// SignalsOnly means that the viewer's sessions receive only signals and see an empty log. The viewer
+	// reads events through queries.
 	SignalsOnly bool
-	// RoomAccess is set if the channel is that of a room.
+	// RoomAccess is set for rooms.
 	RoomAccess *RoomAccess
 }
 
@@ -43,8 +44,8 @@ func (r ReadScope) Allows(seq uint64) bool {
 	return r.Covers(seq) && (r.Hidden == nil || !r.Hidden(seq))
 }
 
-// Covers reports whether the viewer may know that something happened at seq. In contrast to
-// Allows, this includes messages that they deleted for themselves.
+// Covers reports whether seq is within the viewer's intervals. Unlike Allows, it includes hidden events,
+// such as messages that the viewer deleted for themselves.
 func (r ReadScope) Covers(seq uint64) bool {
 	for _, in := range r.Intervals {
 		if seq >= in.From && (in.Through == 0 || seq <= in.Through) {
@@ -54,9 +55,8 @@ func (r ReadScope) Covers(seq uint64) bool {
 	return false
 }
 
-// Trim removes the fields of an event that were written by a later one which the viewer may
-// not read. So a message that was edited after they left has no text. It changes the event,
-// which must not be shared.
+// Trim clears the fields of e that were overwritten by a later event outside the scope. For example, a
+// message edited after the viewer left has no text. It modifies e, which must not be shared.
 func (r ReadScope) Trim(e *Event) {
 	if e.Body == nil {
 		return
@@ -103,7 +103,7 @@ func (v *View) Head() Head {
 	return v.readLast().head
 }
 
-// readLast reads the last event of the log, once for each query.
+// readLast reads the log's last event, and caches it for the rest of the query.
 func (v *View) readLast() *queryCache {
 	d := v.rows.(*queryCache)
 	if !d.headLoaded {
@@ -139,7 +139,7 @@ func readHead(r Reader, ref Ref) (h Head, last eventRow, err error) {
 	return h, last, err
 }
 
-// Event returns an event of the log, or nil. It does not check who may see it: see ReadScope.
+// Event returns the event at seq, or nil. It does not check visibility; use ReadScope for that.
 func (v *View) Event(seq uint64) *Event {
 	if v.tx != nil {
 		return v.tx.Event(seq)
@@ -152,7 +152,7 @@ func (v *View) Event(seq uint64) *Event {
 	return v.event(eventRow{seq: seq, val: s.val})
 }
 
-// ReadScope returns what the viewer may read of this log.
+// ReadScope returns the part of the log that the viewer may read.
 func (v *View) ReadScope(viewer Caller) ReadScope {
 	return v.reg.kinds[v.ref.Kind].ReadScope(v, viewer)
 }
@@ -173,11 +173,11 @@ func (v *View) walk(from, through uint64, yield func(seq uint64, h *header) bool
 	})
 }
 
-// maxAuthoredBytes is after how much of the log MessagesBy stops. 1 MiB takes about a millisecond.
+// maxAuthoredBytes limits the log bytes that MessagesBy scans, to about a millisecond of work.
 const maxAuthoredBytes = 1 << 20
 
-// MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
-// It stops when it has found most, or has passed many bytes. It decodes no bodies.
+// MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and the last seq
+// scanned. It stops after limit matches or maxAuthoredBytes. It does not decode bodies.
 func (v *View) MessagesBy(author uint32, from, through uint64, limit int) (seqs []uint64, reached uint64) {
 	bytes, reached := 0, through
 	v.eventRows(from, through, false, func(row eventRow) bool {
@@ -250,8 +250,8 @@ func (v *View) reader() Reader {
 	return v.rows.(*queryCache).Reader
 }
 
-// pendingEvents returns the events in [from, through] that are not durable, including those of
-// this Step, and the deletions that are not durable.
+// pendingEvents returns the events in [from, through] and the range deletes that are not yet durable,
+// including this Step's.
 func (tx *Tx) pendingEvents(from, through uint64) (map[uint64]eventRow, []rangeDelete) {
 	over := map[uint64]eventRow{}
 	for _, row := range tx.memory.events {
@@ -267,8 +267,8 @@ func (tx *Tx) pendingEvents(from, through uint64) (map[uint64]eventRow, []rangeD
 	return over, slices.Concat(tx.memory.rangeDeletes, tx.rangeDeletes)
 }
 
-// skipChanges is how many changes in a row are read before the rest of them are skipped, by
-// the seq of the previous message that each event has.
+// skipChanges is the number of consecutive change events that a scan reads before it seeks directly to the
+// next message.
 const skipChanges = 16
 
 // MessagesBefore yields the history events before seq, newest first.
@@ -322,8 +322,8 @@ func (v *View) messagesAfter(seq uint64, yield func(eventRow, header) bool) {
 	}
 }
 
-// lastOf finds the last event in [from, through] with an ordinal, by binary search. The event
-// at from must have it, and the one at through must not. There may be gaps between events.
+// lastOf binary searches [from, through] for the last event with the given ordinal. The event at from must
+// have that ordinal, and the event at through must not. The range may contain gaps.
 func (v *View) lastOf(ordinal, from, through uint64) uint64 {
 	for from+1 < through {
 		middle := from + (through-from)/2
@@ -372,7 +372,7 @@ func (v *View) authorName(number uint32) string {
 		return name
 	}
 	name := v.reg.kinds[v.ref.Kind].Name(v, number)
-	if v.tx == nil { // Not in a command, which may change it.
+	if v.tx == nil { // Commands do not cache names, because they can change them.
 		if v.names == nil {
 			v.names = map[uint32]string{}
 		}
@@ -381,8 +381,8 @@ func (v *View) authorName(number uint32) string {
 	return name
 }
 
-// applyScope removes from e what the viewer may not see, and sets the fields that are stored in
-// other events, if the viewer may see these.
+// applyScope clears the fields of e that the viewer may not see, and fills in joined fields from events
+// that the viewer may read.
 func (v *View) applyScope(e *Event, scope ReadScope) {
 	if e.Body == nil {
 		return
@@ -405,16 +405,16 @@ func (v *View) applyScope(e *Event, scope ReadScope) {
 	}
 }
 
-// replayReserve is the largest number of rows that are read for an event of a page: its own,
-// its author's, that of a joined event, and whether these are hidden.
+// replayReserve is the read budget needed to replay one more event. It covers the event, its author,
+// joined events and visibility checks.
 const replayReserve = 16
 
-// maxHidden bounds the hidden events that are read for a page. Anybody can write thousands of long posts for nobody.
+// maxHidden limits the hidden events read per page, because any user can write thousands of long posts
+// that no one else may read.
 const maxHidden = 128
 
-// Replay reads at most limit events of a log after a seq, as one viewer may see them, with a
-// Hole for each part that is missing or that they may not see. It does not read the events
-// between the intervals of the viewer's scope. rows is the durable view.
+// Replay returns up to limit events that follow seq after, filtered for the viewer. Each missing or hidden
+// range becomes a Hole. Events outside the viewer's intervals are not read. rows is the durable view.
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, pol)
@@ -427,7 +427,7 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	}
 	p := pageBuilder{View: v, scope: scope, limit: max(1, limit), page: Page{Through: after}}
 	if scope.Hidden != nil {
-		p.scope.Hidden = func(seq uint64) (hidden bool) { // It is also asked for the message of an edit, and for a quoted one.
+		p.scope.Hidden = func(seq uint64) (hidden bool) { // Also called for edited and quoted messages.
 			if hidden = scope.Hidden(seq); hidden {
 				p.page.Hidden++
 			}
@@ -455,8 +455,8 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	return p.page
 }
 
-// checkRecoverable returns an error if changes after a seq are already deleted, so that the
-// viewer cannot recover.
+// checkRecoverable returns an error if changes that the viewer has missed were already deleted from the
+// log.
 func (v *View) checkRecoverable(scope ReadScope, after, head uint64) *Error {
 	floor := v.Floor()
 	for _, in := range scope.Intervals {
@@ -464,7 +464,7 @@ func (v *View) checkRecoverable(scope ReadScope, after, head uint64) *Error {
 			continue
 		}
 		if max(in.From, after+1) < floor {
-			return Errorf(Expired, "the log is only complete from %d on: start there, or at its end", floor)
+			return errLogTruncated.With(floor)
 		}
 		return nil
 	}
@@ -478,10 +478,10 @@ type pageBuilder struct {
 	last  uint64 // seq of the last event that the viewer may see
 	limit int
 	page  Page
-	hole  uint64 // first seq of the current hole; 0: there is none
+	hole  uint64 // first seq of the open hole, or 0
 }
 
-// hide extends the current hole up to through, or begins one.
+// hide extends the open hole to through, opening one if needed.
 func (p *pageBuilder) hide(through uint64) {
 	if p.hole == 0 {
 		p.hole = p.page.Through + 1
@@ -507,7 +507,7 @@ func (p *pageBuilder) add(e *Event) bool {
 	}
 	hidden := p.scope.Hidden != nil && p.scope.Hidden(e.Seq)
 	switch {
-	case hidden && p.hole != 0: // The hole counts as one event already.
+	case hidden && p.hole != 0: // Extending a hole needs no room on the page.
 		p.hide(e.Seq)
 	case room <= 0:
 		p.page.More = true
@@ -533,18 +533,18 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 		}
 	}()
 	if r.kinds[ref.Kind] == nil || ref.Tenant != viewer.Tenant {
-		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
+		return Position{Ref: ref, Err: ErrLogNotFound}
 	}
 	v := r.query(rows, ref, viewer, pol)
 	scope := v.ReadScope(viewer)
 	if len(scope.Intervals) == 0 {
-		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
+		return Position{Ref: ref, Err: ErrLogNotFound}
 	}
 	p.Head, p.Since, p.Revision, p.PushToMembers = scope.Last(v.Head().Seq), scope.Since, v.lastRevision(), v.pushToMembers()
 	if scope.SignalsOnly {
 		p.Head, p.RoomAccess = 0, scope.RoomAccess
 	}
-	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
+	p.Floor = min(v.Floor(), p.Head+1) // Do not reveal later events to former members.
 	p.Ended = scope.Intervals[len(scope.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)
 	p.Epoch = v.epochOf(incarnation, origin.GetRevision())
@@ -553,7 +553,8 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 
 var origins = OneRow[pb.Origin]()
 
-// epochOf hashes, because a client must not learn a revision: it counts the commits of everybody.
+// epochOf returns the log's epoch. It is a keyed hash, because a raw revision would reveal the server's
+// total commit count.
 func (v *View) epochOf(incarnation, origin uint64) string {
 	var room [len(Secret{}) + 3*8]byte
 	b := append(room[:0], v.reg.secret[:]...)
@@ -564,15 +565,15 @@ func (v *View) epochOf(incarnation, origin uint64) string {
 	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:]), 36)
 }
 
-// recovered returns a page with the error of a panic. Fault has the details, which the host
-// logs.
+// recovered converts a recovered panic value to an error page, or returns page if p is nil. The host logs
+// the details in Fault.
 func recovered(p any, page Page) Page {
 	var err error
 	switch p := p.(type) {
 	case nil:
 		return page
 	case limitExceeded:
-		return Page{Err: Errorf(TooLarge, "this request would read too much")}
+		return Page{Err: errRequestTooExpensive}
 	case storageFault:
 		err = p.error
 	default:
@@ -594,7 +595,7 @@ func (v *View) Visible(e *Event, scope ReadScope) *Event {
 // Hole returns the event that replaces a range of the log which the viewer may not see.
 func (v *View) Hole(from, through uint64) *Event { return v.reg.hole(v.ref, from, through) }
 
-// Wire returns the event as it is in replies to clients.
+// Wire returns the event in the form sent to clients.
 func (e *Event) Wire() *pb.Event {
 	w := &pb.Event{Type: e.Type.Number, Seq: e.Seq, At: e.At, By: e.By}
 	if e.Body != nil {
@@ -610,13 +611,12 @@ func (e *Event) Wire() *pb.Event {
 
 var unreadable = proto.GetExtension((&pb.Unreadable{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
 
-// A Page is a part of a log as one viewer may see it, in order, with a Hole for each part
-// that they may not see.
+// A Page is an ordered range of a log, filtered for one viewer. Hidden ranges appear as Holes.
 type Page struct {
 	Events  []*Event
 	Through uint64 // the page covers the log up to this seq
-	Hidden  int    // events that were read only to find that they are not for the viewer
-	More    bool   // there is more in the durable view
+	Hidden  int    // number of events read and found to be hidden
+	More    bool   // more events are available
 	Err     *Error
 	Fault   error // the cause of an internal Err, for the server's log
 }

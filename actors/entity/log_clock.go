@@ -6,20 +6,20 @@ import (
 	"kith/actors/pb"
 )
 
-// If an operator accepted a clock that was ahead, there may be events with times in the
-// future. These times are not changed, because the order of events is that of their seqs.
-// But nothing should wait for them. So the first Step after the clock was corrected stores
-// up to which seq events had happened by then.
+// If the operator accepted a clock that was ahead, events can have future timestamps. They are not
+// rewritten, since seqs define the order, but nothing should wait for those times. The first Step after
+// the correction therefore records the current time as an upper bound for all earlier events.
 //
-// If the time was behind, events have times that are too early, and would be deleted too soon. The
-// server remembers such times, and Steps count the age of these events from the correction.
+// If the clock was behind, events look older than they are and would expire early. The server records such
+// periods, and Steps measure the age of the affected events from the correction.
 
 // ClockLag is a period during which the server's clock was behind.
 type ClockLag = pb.ClockLag
 
-var clockCorrections = OneRow[pb.LogTimeBound]() // only if there was such a clock
+var clockCorrections = OneRow[pb.LogTimeBound]() // exists only after a clock that was ahead
 
-// recordClockCorrection stores it if the last event has a time in the future, and runs the hooks of OnClockBack.
+// recordClockCorrection stores a time bound and runs the OnClockBack hooks if the last event has a future
+// timestamp.
 func (tx *Tx) recordClockCorrection() {
 	now := tx.now.UnixMilli()
 	if tx.head.At <= now {
@@ -37,14 +37,16 @@ func (tx *Tx) recordClockCorrection() {
 func (v *View) EventTime(e *Event) time.Time { return time.UnixMilli(v.eventTime(e.Seq, e.At)) }
 
 const (
-	// linearScanLimit is how many messages LastUntil reads in a row before it leaps. One leap takes about as long.
+	// linearScanLimit is the number of messages that LastUntil scans before it switches to a galloping
+	// search. One seek costs about as much.
 	linearScanLimit = 16
-	// scanLimitAfterGallop bounds those that it reads then. Only after a wrong clock are they more than twice as many.
+	// scanLimitAfterGallop limits the messages scanned after the galloping search. More than
+	// 2*linearScanLimit are needed only after a clock error.
 	scanLimitAfterGallop = 256
 )
 
-// LastUntil returns the last message before a seq that has happened up to a time, and when it has; 0: there is none. Times are
-// Unix milliseconds. It decodes no message.
+// LastUntil returns the seq and time of the last message that precedes seq before and was sent no later
+// than until, or zeros if there is none. Times are Unix milliseconds. It does not decode bodies.
 func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	head := v.Head()
 	if at = v.eventTime(head.Seq, head.At); head.Message == head.Seq && head.Seq < before && at <= until {

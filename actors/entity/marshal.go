@@ -36,7 +36,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 	}
 	m := r.byName[carried.Method]
 	if m == nil {
-		return nil, Errorf(Unsupported, "there is no method %s", carried.Method)
+		return nil, ErrMethodNotFound
 	}
 	c := &Call{Method: m, To: decodeRef(carried.To), RequestID: carried.RequestId, Req: m.New()}
 	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device}

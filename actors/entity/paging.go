@@ -57,13 +57,10 @@ func ParsePage(v Viewer, cursor string, limit uint32) (after uint64, items int, 
 	}
 	last, err := strconv.ParseUint(cursor, 36, 63) // So that 1 can be added.
 	if err != nil || Cursor(last) != cursor {
-		return 0, 0, InvalidCursor()
+		return 0, 0, ErrInvalidCursor
 	}
 	return last, items, nil
 }
-
-// InvalidCursor is the error for a cursor that no page has returned.
-func InvalidCursor() error { return Errorf(Invalid, "the cursor is not from this list") }
 
 // Cursor returns the cursor for the page after the item with a number.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }

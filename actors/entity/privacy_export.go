@@ -35,7 +35,7 @@ func (r *Registry) WithView(rows Reader, who Caller, env Env, look func(v *View)
 	v := r.query(rows, who.Ref(), who, env.Policy)
 	v.now, v.query.Env = env.Now, env
 	if len(v.ReadScope(who).Intervals) == 0 {
-		return Outcome{Err: Errorf(NotFound, "there is no user %s", who.User)}
+		return Outcome{Err: errNothingToExport.With(who.User)}
 	}
 	look(v)
 	return Outcome{}

@@ -186,11 +186,11 @@ func (m *Method) IsPublic() bool { return !m.Internal || m.AsTenant != 0 }
 func (m *Method) CheckCaller(caller Caller) *Error {
 	switch {
 	case !m.IsPublic():
-		return Errorf(Unsupported, "there is no method %s", m.Name)
+		return ErrMethodNotFound
 	case caller.IsTenant() && m.AsTenant == 0:
-		return Errorf(Invalid, "%s is called as a user; name them in the header Kith-User", m.Name)
+		return errUserHeaderRequired.With(m.Name)
 	case m.Internal && !caller.IsTenant():
-		return Errorf(Denied, "%s needs a server key, without the header Kith-User", m.Name)
+		return errServerKeyRequired.With(m.Name)
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (m *Method) CheckCaller(caller Caller) *Error {
 // refuses what names no entity and what only entities may call.
 func (r *Registry) NewCall(m *Method, caller Caller, req proto.Message) (*Call, *Error) {
 	if m.Gateway {
-		return nil, Errorf(Unsupported, "%s works over HTTP only", m.Name)
+		return nil, errHTTPOnly.With(m.Name)
 	}
 	if err := m.CheckCaller(caller); err != nil {
 		return nil, err
@@ -217,7 +217,7 @@ func (r *Registry) address(m *Method, caller Caller, req proto.Message) (*Call, 
 	if q, ok := req.(interface{ GetRequestId() string }); ok && !m.ReadOnly() {
 		c.RequestID = q.GetRequestId()
 		if c.RequestID != "" && !ValidRequestID(c.RequestID) {
-			return nil, Errorf(Invalid, "request_id must be at most 64 bytes and have no zero byte")
+			return nil, ErrFieldInvalid.With("request_id", "must be at most 64 bytes, without zero bytes")
 		}
 	}
 	to, err := m.target(c, r.secret)
@@ -235,7 +235,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 	t := c.Caller.Tenant
 	switch {
 	case m.creates && c.RequestID == "":
-		return Ref{}, Errorf(Invalid, "%s needs a request_id: what it creates is named by it", m.Name)
+		return Ref{}, ErrFieldRequired.With("request_id")
 	case m.creates:
 		return Ref{t, m.On, secret.CreatedNumber(t, c.Caller.User, c.Caller.Device, c.RequestID)}, nil
 	case m.On == pb.Kind_OUTSIDE:
@@ -243,7 +243,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 	case m.pair != nil:
 		other := c.Req.ProtoReflect().Get(m.pair).String()
 		if !ValidUserID(other) {
-			return Ref{}, Errorf(Invalid, "%s is not a user id", m.pair.Name())
+			return Ref{}, ErrInvalidUserID.With(m.pair.Name())
 		}
 		return Ref{t, m.On, secret.DirectNumber(t, c.Caller.User, other)}, nil
 	case m.page:
@@ -252,7 +252,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 			owner = c.Req.ProtoReflect().Get(m.to).String()
 		}
 		if !ValidUserID(owner) {
-			return Ref{}, Errorf(Invalid, "%s is not a user id", m.to.Name())
+			return Ref{}, ErrInvalidUserID.With(m.to.Name())
 		}
 		return Ref{t, m.On, secret.PageNumber(t, owner)}, nil
 	case m.to == nil && m.On == pb.Kind_NAME:
@@ -262,13 +262,13 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 	case m.takesText():
 		id := m.kind.Number(t, c.Req.ProtoReflect().Get(m.to).String())
 		if id == 0 {
-			return Ref{}, Errorf(Invalid, "%s is not a %s id", m.to.Name(), strings.ToLower(m.On.String()))
+			return Ref{}, ErrFieldInvalid.With(m.to.Name(), "is not a valid "+strings.ToLower(m.On.String())+" id")
 		}
 		return Ref{t, m.On, id}, nil
 	default:
 		id := c.Req.ProtoReflect().Get(m.to).Uint()
 		if id == 0 || id >= 1<<NumberBits {
-			return Ref{}, Errorf(Invalid, "%s must be a number from 1 to 2^%d - 1", m.to.Name(), NumberBits)
+			return Ref{}, ErrFieldInvalid.With(m.to.Name(), fmt.Sprintf("must be a number from 1 to 2^%d - 1", NumberBits))
 		}
 		if m.post != nil {
 			id = secret.ThreadNumber(t, id, c.Req.ProtoReflect().Get(m.post).Uint())

@@ -48,10 +48,10 @@ func (v *View) Occupants(after uint64, limit int) (page []Occupant, count int) {
 
 // A Quota limits how often an entity sends signals. Each use adds Every to a debt, which the passing of time pays off.
 type Quota struct {
-	Key     uint64 // uses with the same key share their debt
-	Every   time.Duration
-	Burst   int    // this use is refused if the debt is that of so many uses
-	Refusal string // for the caller
+	Key   uint64 // uses with the same key share their debt
+	Every time.Duration
+	Burst int    // this use is refused if the debt is that of so many uses
+	Err   *Error // returned when the quota is exhausted; its code must be Exhausted
 }
 
 // Spend makes the signals of this Step depend on a quota. If one of its quotas is used up, the host drops them and refuses

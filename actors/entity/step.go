@@ -104,7 +104,7 @@ func (m *Memory) recoverStep(step func() Outcome) (out Outcome) {
 		case askAbort:
 			out = Outcome{Asks: p}
 		case limitExceeded:
-			out = Outcome{Err: Errorf(TooLarge, "this request would do too much"), ExceededLimit: p.what}
+			out = Outcome{Err: errRequestTooExpensive, ExceededLimit: p.what}
 		default:
 			out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
 			m.DropCache()
@@ -142,7 +142,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		return Outcome{Err: err}
 	}
 	if env.Backlogged && len(tx.tells) > 0 {
-		return Outcome{Err: Errorf(Overloaded, "your earlier requests are still being carried out; try again with the same request_id")}
+		return Outcome{Err: errTooManyPendingJobs}
 	}
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")
@@ -177,7 +177,7 @@ func (m *Memory) emptiedOutcome(tx *Tx, reply proto.Message) Outcome {
 // needed because an error can contain a nil *Error.
 func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 	if tx.ref.IsAssistant() {
-		return nil, Errorf(NotFound, "this user id is reserved for an assistant, and an assistant has no account")
+		return nil, errAssistantHasNoAccount
 	}
 	if gone := c.Method.kind.CheckErased; gone != nil {
 		if err := Public(gone(tx, c.Req)); err != nil {
@@ -217,7 +217,7 @@ func recoverQuery(out *Outcome) {
 	case queryAbort:
 		*out = Outcome{Err: p.Error}
 	case limitExceeded:
-		*out = Outcome{Err: Errorf(TooLarge, "this request would read too much"), ExceededLimit: p.what}
+		*out = Outcome{Err: errRequestTooExpensive, ExceededLimit: p.what}
 	default:
 		*out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
 	}

@@ -143,7 +143,7 @@ func TestHooks_BeforeRunInOrderAndMayRefuse(t *testing.T) {
 		return hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 			order = append(order, name)
 			if r.RequestId == name {
-				return entity.Errorf(entity.Denied, "%s refuses", name)
+				return &entity.Error{Code: entity.Denied, Msg: name + " refuses"}
 			}
 			return nil
 		}))
@@ -172,7 +172,7 @@ func TestHooks_AfterMayRefuseWholeTransaction(t *testing.T) {
 	}))
 	refuse := hook(entity.After(func(_ *entity.Tx, e *Said) error {
 		if e.Text == "echoed twice" {
-			return entity.Errorf(entity.Denied, "enough")
+			return &entity.Error{Code: entity.Denied, Msg: "enough"}
 		}
 		return nil
 	}))

@@ -120,7 +120,7 @@ func (m *Memory) Fire(r *Registry, d *DueTimer, env Env) Outcome {
 		}
 		call := timerCall(r, d, row)
 		if call == nil {
-			return Outcome{Err: Errorf(Unsupported, "this server cannot read the request")}
+			return Outcome{Err: errTimerUnreadable}
 		}
 		gone := func(tx *Tx) { tx.dropTimer(d.name) }
 		out := m.step(r, call, env, gone)

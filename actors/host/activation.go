@@ -188,7 +188,7 @@ func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration)
 	c := a.core
 	own, told := c.budgets.exhausted(call, now)
 	if own {
-		return entity.Outcome{Err: c.overloaded("your last requests have taken very long; try again later with the same request_id").Err, Version: a.memory.Version()}
+		return entity.Outcome{Err: c.overloaded(errProcessingTimeExceeded).Err, Version: a.memory.Version()}
 	}
 	env.Backlogged = told || c.outbox.backlogged(call)
 	env.Allowance = c.dailyBudgets[call.To.Tenant].allowance(call, env.Now)

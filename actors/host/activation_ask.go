@@ -71,7 +71,7 @@ func (a *Activation) holdIfBlocked(j *Job) bool {
 }
 
 func refuseHeld(j *Job) *Job {
-	j.asks = &askState{refusal: refusal("too many requests wait there; try again with the same request_id")}
+	j.asks = &askState{refusal: refusal(errEntityBusy)}
 	return j
 }
 
@@ -126,11 +126,11 @@ func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) 
 	if j.asks.rounds > maxRounds {
 		c.metrics.bounds.Inc()
 		c.Log.Error("a step asks other entities too often", "method", j.method(), "rounds", maxRounds)
-		r.end(refusal("this needs too many internal queries; try again with the same request_id"))
+		r.end(refusal(errTooManyInternalQueries))
 		return
 	}
 	r.stop = c.Scheduler.After(j.asks.until-c.Clock.Elapsed(), func() {
-		r.end(refusal("an internal query took too long; try again with the same request_id"))
+		r.end(refusal(errInternalQueryTimeout))
 	})
 	r.ask()
 }
@@ -149,7 +149,7 @@ func (r *askRound) ask() {
 		c.enqueueRead(inside[0].Caller, forSteps, r.over.Load, func(refused *entity.Error) {
 			if refused != nil {
 				r.stop()
-				r.end(refusal("the server is overloaded; try again with the same request_id"))
+				r.end(refusal(entity.ErrServerOverloaded))
 			} else {
 				r.answer(inside)
 			}
@@ -196,7 +196,7 @@ func (r *askRound) answer(questions []*entity.PendingAsk) {
 // an error, and the Step that has asked decides what to do.
 func (c *Core) askExternal(q *entity.PendingAsk, done func()) {
 	if c.Resolver == nil {
-		q.Answer(nil, entity.Errorf(entity.Overloaded, "no other server is configured that could answer"))
+		q.Answer(nil, errExternalServiceNotConfigured)
 		done()
 		return
 	}
@@ -211,9 +211,7 @@ func (r *askRound) answered() {
 	}
 }
 
-func refusal(why string) *entity.Outcome {
-	return &entity.Outcome{Err: entity.Errorf(entity.Overloaded, "%s", why)}
-}
+func refusal(err *entity.Error) *entity.Outcome { return &entity.Outcome{Err: err} }
 
 // end sends the job back to its entity, once: with all answers, or with a refusal. After a
 // refusal the Step is not run.

@@ -113,7 +113,7 @@ func TestAsk_TimeoutRefusesWithoutEffect(t *testing.T) {
 	n.want("when it comes in time", "phone [2] [fine]", "flush")
 	n.doOn("phone", 1, Judge("bad"), Add("x"))
 	n.run()
-	o.judge("", entity.Errorf(entity.Denied, "no"))
+	o.judge("", &entity.Error{Code: entity.Denied, Msg: "no"})
 	n.settle()
 	n.want("when it is a refusal", "phone denied", "flush")
 }

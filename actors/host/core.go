@@ -270,18 +270,18 @@ func (c *Core) Submit(call *entity.Call, done func(entity.Result)) {
 func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	call := j.call
 	if c.policyOf(call) == nil {
-		return entity.Result{Err: errNoTenant}, true
+		return entity.Result{Err: errTenantNotServed}, true
 	}
 	if call.Method.Pace != 0 && !c.throttle.take(call, c.Clock.Elapsed()) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
 	switch {
 	case c.full() && !call.Method.Frees:
-		r = c.overloaded("the disk is nearly full; reading and deleting go on")
+		r = c.overloaded(errDiskNearlyFull)
 	case c.unreleased.Load() >= int64(c.MaxUnreleased) || c.bytes.Load() >= c.MaxUnreleasedBytes:
-		r = c.overloaded("the server is overloaded; try again with the same request_id")
+		r = c.overloaded(entity.ErrServerOverloaded)
 	case call.Method.Yields && c.outbox.behind(call.To), !c.post(call.To, j, c.MaxMailbox):
-		r = c.overloaded("too many requests wait there; try again with the same request_id")
+		r = c.overloaded(errEntityBusy)
 	default:
 		return r, false
 	}
@@ -289,9 +289,9 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	return r, true
 }
 
-func (r *Replica) overloaded(why string) entity.Result {
+func (r *Replica) overloaded(err *entity.Error) entity.Result {
 	r.metrics.overloaded.Inc()
-	return entity.Result{Err: entity.Errorf(entity.Overloaded, "%s", why)}
+	return entity.Result{Err: err}
 }
 
 // post sends a job to an entity, and loads the entity if it is not in memory. It returns

@@ -105,13 +105,11 @@ func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
 	h.inFlight.Add(1) // Before draining is read, so that Stop waits for this call.
 	defer h.inFlight.Add(-1)
 	if h.draining.Load() {
-		done(h.overloaded(shuttingDown))
+		done(h.overloaded(entity.ErrServerStopping))
 		return
 	}
 	h.Core.Submit(call, done)
 }
-
-const shuttingDown = "the server is going down; try again with the same request_id"
 
 // Stop refuses new calls and queries, waits until all accepted ones have been answered or
 // ctx ends, and stops.

@@ -161,7 +161,7 @@ func (r *Replica) RebuildIndex() error {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if r.Storage.Low() {
-		return entity.Errorf(entity.Overloaded, "the disk is nearly full, so no new index could be written; make room first")
+		return errDiskNearlyFull
 	}
 	select {
 	case ix.wake <- struct{}{}:

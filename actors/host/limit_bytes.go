@@ -67,11 +67,11 @@ var resources = [resourceCount]struct {
 	accountErr, tenantErr *entity.Error
 }{
 	resourceWrites: {"writes", accountWriteBytes, tenantWriteBytes,
-		entity.Errorf(entity.TooLarge, "you have reached your daily storage limit; try again tomorrow"),
-		entity.Errorf(entity.TooLarge, "this server has reached its daily storage limit; try again tomorrow")},
+		errDailyStorageLimit,
+		errTenantDailyStorageLimit},
 	resourceUploads: {"uploads", accountUploadBytes, tenantUploadBytes,
-		entity.Errorf(entity.TooLarge, "this file would exceed your daily upload limit; send a smaller file, or try again tomorrow"),
-		entity.Errorf(entity.TooLarge, "this file would exceed this server's daily upload limit; send a smaller file, or try again tomorrow")},
+		errDailyUploadLimit,
+		errTenantDailyUploadLimit},
 }
 
 // BudgetUsage is a tenant's use of one daily budget since midnight UTC. All sizes are in bytes.

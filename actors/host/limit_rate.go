@@ -96,7 +96,7 @@ func (a *Activation) spend(out *entity.Outcome) {
 	now := a.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if a.quotas[q.Key]-now > time.Duration(q.Burst-1)*q.Every {
-			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, entity.Errorf(entity.Exhausted, "%s", q.Refusal)
+			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, q.Err
 			return
 		}
 	}

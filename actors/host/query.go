@@ -9,14 +9,14 @@ import (
 func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 	policy := r.policyOf(call)
 	if policy == nil {
-		done(entity.Result{Err: errNoTenant})
+		done(entity.Result{Err: errTenantNotServed})
 		return
 	}
 	asked := r.Clock.Elapsed()
 	r.enqueueRead(call.Caller, forQueries, call.Canceled, func(refusal *entity.Error) {
 		if refusal == nil && call.Canceled != nil && r.Clock.Elapsed()-asked > maxQueryTime {
 			r.metrics.overloaded.Inc()
-			refusal = errTooSlow
+			refusal = entity.ErrServerOverloaded
 		}
 		if refusal != nil {
 			done(entity.Result{Err: refusal})
@@ -52,7 +52,7 @@ func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool
 func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity.Error {
 	policy := r.policies[who.Tenant]
 	if policy == nil {
-		return errNoTenant
+		return errTenantNotServed
 	}
 	done := make(chan *entity.Error, 1)
 	r.enqueueRead(who, forQueries, nil, func(refusal *entity.Error) {
@@ -71,16 +71,13 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 	return <-done
 }
 
-// errDisconnected is the result of queries whose callers have disconnected.
-var errDisconnected = entity.Errorf(entity.Expired, "the caller has disconnected")
-
 // runNextRead runs the next question, and then those that have let their turn pass because of it.
 func (r *Replica) runNextRead() {
 	for again := true; again; {
 		q, of, gone := r.queue.next()
 		for _, left := range gone {
 			r.metrics.dropped.Inc()
-			r.reply(left.run, errDisconnected)
+			r.reply(left.run, errQueryCanceled)
 		}
 		if of == nil {
 			return
@@ -103,7 +100,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		done(all)
 	}
 	if policy == nil {
-		fail(errNoTenant)
+		fail(errTenantNotServed)
 		return
 	}
 	r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
@@ -127,7 +124,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
 	policy := r.policies[viewer.Tenant]
 	if policy == nil || ref.Tenant != viewer.Tenant {
-		done(entity.Page{Err: entity.Errorf(entity.NotFound, "there is no such log, or you may not read it")})
+		done(entity.Page{Err: entity.ErrLogNotFound})
 		return
 	}
 	r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {

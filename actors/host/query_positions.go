@@ -32,7 +32,7 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 	}
 	pol := r.policies[viewer.Tenant]
 	if pol == nil {
-		fail(errNoTenant)
+		fail(errTenantNotServed)
 		return
 	}
 	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {

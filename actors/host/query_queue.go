@@ -85,11 +85,11 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	free := maxWaiting - l.waiting
 	switch {
 	case ln.questions.len() >= maxLaneLength && who.Number != 0:
-		return entity.Errorf(entity.Exhausted, "%d of your requests wait already; send more when they are answered", maxLaneLength)
+		return errTooManyPendingQueries.With(maxLaneLength)
 	case ln.questions.len()*userShare >= free, t.waiting >= free*tenantShare:
-		return entity.Errorf(entity.Overloaded, "too many queries wait; try again")
+		return entity.ErrServerOverloaded
 	case l.turns <= l.waiting && !turn():
-		return entity.Errorf(entity.Overloaded, "the server answers no queries now; try again")
+		return errQueriesUnavailable
 	case l.turns <= l.waiting:
 		l.turns++
 	}

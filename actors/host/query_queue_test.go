@@ -244,7 +244,7 @@ func TestFairQueue_SkipsExpiredQueries(t *testing.T) {
 	c.Canceled = func() bool { return false }
 	n.Submit(c, func(r entity.Result) { got = r })
 	n.pass(maxQueryTime + 1)
-	if n.settle(); got.Err != errTooSlow {
+	if n.settle(); got.Err != entity.ErrServerOverloaded {
 		t.Errorf("it gets %v, %v", got.Reply, got.Err)
 	}
 }

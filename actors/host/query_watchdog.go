@@ -13,8 +13,6 @@ const (
 	maxQueryTime = 10 * time.Second
 )
 
-var errTooSlow = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
-
 // watchdog limits the running time of one query, because row limits do not bound the cost per row.
 // All slow queries together get one user's share of the pool.
 type watchdog struct {
@@ -31,12 +29,12 @@ func (w *watchdog) Check() *entity.Error {
 	case took < slowAfter:
 		return nil
 	case w.canceled != nil && w.canceled():
-		return errDisconnected
+		return errQueryCanceled
 	case took < maxQueryTime && (w.slow || w.acquireSlowSlot()):
 		return nil
 	}
 	w.replica.metrics.overloaded.Inc()
-	return errTooSlow
+	return entity.ErrServerOverloaded
 }
 
 func (w *watchdog) acquireSlowSlot() bool {

@@ -132,8 +132,6 @@ func (r *Replica) Tenant(name string) (entity.Tenant, bool) {
 // Policy returns the policy of a tenant, or nil if it is not configured.
 func (r *Replica) Policy(t entity.Tenant) *policy.Policy { return r.policies[t] }
 
-var errNoTenant = entity.Errorf(entity.NotFound, "there is no such tenant")
-
 // policyOf returns nil also if the call would leave the caller's tenant.
 func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	if call.To.Tenant != call.Caller.Tenant {

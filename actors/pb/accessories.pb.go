@@ -75,8 +75,10 @@ func (AccessoryEntry_What) EnumDescriptor() ([]byte, []int) {
 
 type PairAccessoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 16 to 64 bytes: a hash of its certificate or serial number. A radio address is too short, on purpose.
-	Fingerprint   []byte `protobuf:"bytes,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// A hash of the accessory's certificate or serial number, 16 to 64 bytes long. The minimum length rules
+	// out raw Bluetooth addresses, which could be used for tracking.
+	Fingerprint []byte `protobuf:"bytes,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The display name: a single line of 1 to 40 characters.
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -392,8 +394,8 @@ func (*ListAccessoriesRequest) Descriptor() ([]byte, []int) {
 
 type ListAccessoriesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Accessories   []*Accessory           `protobuf:"bytes,1,rep,name=accessories,proto3" json:"accessories,omitempty"` // The oldest first.
-	Log           []*AccessoryEntry      `protobuf:"bytes,2,rep,name=log,proto3" json:"log,omitempty"`                 // The newest first.
+	Accessories   []*Accessory           `protobuf:"bytes,1,rep,name=accessories,proto3" json:"accessories,omitempty"` // Oldest first.
+	Log           []*AccessoryEntry      `protobuf:"bytes,2,rep,name=log,proto3" json:"log,omitempty"`                 // Newest first.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -442,7 +444,8 @@ func (x *ListAccessoriesResponse) GetLog() []*AccessoryEntry {
 	return nil
 }
 
-// AccessoriesChanged says that Accessories.List has another answer.
+// AccessoriesChanged is sent to the user's devices when an accessory is paired, renamed or unpaired. Call
+// Accessories.List to get the new state.
 type AccessoriesChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -479,7 +482,7 @@ func (*AccessoriesChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accessories_accessories_proto_rawDescGZIP(), []int{8}
 }
 
-// An Accessory is paired with a phone of the user.
+// An Accessory is Bluetooth hardware that is paired with the user's phone.
 type Accessory struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -548,11 +551,11 @@ func (x *Accessory) GetAt() int64 {
 	return 0
 }
 
-// An AccessoryEntry says what was done with an accessory.
+// An AccessoryEntry records one change to an accessory.
 type AccessoryEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	What          AccessoryEntry_What    `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.AccessoryEntry_What" json:"what,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // That it had afterwards.
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // The accessory's name after the change.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`    // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -24,7 +24,7 @@ const (
 type DeleteAccountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The caller's own, as a confirmation.
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Must be the caller's own user ID, to confirm the deletion.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -75,7 +75,7 @@ func (x *DeleteAccountRequest) GetUserId() string {
 
 type DeleteAccountResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Until then CancelDelete takes it back, in Unix milliseconds; 0: it has happened.
+	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // When the account will be erased, in Unix milliseconds. Zero if erased immediately.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -155,8 +155,8 @@ func (*DeletionPolicyRequest) Descriptor() ([]byte, []int) {
 
 type DeletionPolicyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Messages      bool                   `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"` // It also deletes the caller's messages, for everybody. Otherwise these stay without a name.
-	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`   // How long CancelDelete can take it back.
+	Messages      bool                   `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"` // True if the caller's messages are deleted for everyone; false if they are anonymized.
+	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"`   // The grace period in which CancelDelete can restore the account.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -324,9 +324,9 @@ func (*GetAccountRequest) Descriptor() ([]byte, []int) {
 type GetAccountResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	CreatedAt int64                  `protobuf:"varint,1,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
-	// The account is deleted after so many days without use; 0: it is not.
+	// The number of inactive days after which the account is deleted. Zero means never.
 	IdleDays        uint32 `protobuf:"varint,2,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	DefaultIdleDays uint32 `protobuf:"varint,3,opt,name=default_idle_days,json=defaultIdleDays,proto3" json:"default_idle_days,omitempty"` // The same for people who have chosen nothing.
+	DefaultIdleDays uint32 `protobuf:"varint,3,opt,name=default_idle_days,json=defaultIdleDays,proto3" json:"default_idle_days,omitempty"` // The server's default for `idle_days`.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -385,7 +385,7 @@ func (x *GetAccountResponse) GetDefaultIdleDays() uint32 {
 type SetIdleDaysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Days          uint32                 `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"` // From 30 to 730; 0: the server's setting.
+	Days          uint32                 `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"` // From 30 to 730, or zero for the server's default.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -544,12 +544,12 @@ func (*ExpireIdleResponse) Descriptor() ([]byte, []int) {
 
 type EraseAccountRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// For a line of the list beside the backups: when they were erased, in Unix milliseconds. 0: erase
-	// whoever has the id now.
+	// When replaying the erasure list, the time of the original erasure in Unix milliseconds. Zero erases
+	// the current owner of the user ID.
 	Before int64 `protobuf:"varint,1,opt,name=before,proto3" json:"before,omitempty"`
-	Due    bool  `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"` // The delay is over. Nothing happens if the user has kept the account.
-	// With `before`: claimed_at of the account that was erased. It tells them from somebody who has got
-	// the same id later, also if a clock was wrong. 0: it is not known.
+	Due    bool  `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"` // Set by the deletion timer. The call does nothing if the deletion was canceled.
+	// The claimed_at of the erased account, or zero if unknown. Used with `before` to distinguish that
+	// account from a later one with the same user ID, even if a clock was wrong.
 	ClaimedAt     int64 `protobuf:"varint,3,opt,name=claimed_at,json=claimedAt,proto3" json:"claimed_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -653,8 +653,8 @@ func (x *EraseAccountResponse) GetBegun() bool {
 type EraseAccountPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	After         []byte                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`    // Where the page begins among the user's own rows.
-	Places        uint32                 `protobuf:"varint,3,opt,name=places,proto3" json:"places,omitempty"` // How many places were told before.
+	After         []byte                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`    // A cursor into the user's rows.
+	Places        uint32                 `protobuf:"varint,3,opt,name=places,proto3" json:"places,omitempty"` // The number of entities notified so far.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,9 +784,9 @@ func (*ErasureStatusRequest) Descriptor() ([]byte, []int) {
 
 type ErasureStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Unix milliseconds; 0: the user was not erased.
-	Done          bool                   `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`                         // The user's own rows are deleted, and the user is listed beside the backups.
-	Places        uint32                 `protobuf:"varint,3,opt,name=places,proto3" json:"places,omitempty"`                     // How many conversations and names were told to forget them.
+	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Unix milliseconds. Zero if the user was not erased.
+	Done          bool                   `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`                         // True once the user's rows are deleted and the user is on the erasure list.
+	Places        uint32                 `protobuf:"varint,3,opt,name=places,proto3" json:"places,omitempty"`                     // The number of entities notified of the erasure.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -976,7 +976,7 @@ func (x *RecordErasureRequest) GetClaimedAt() int64 {
 
 type RecordErasureResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Followed      bool                   `protobuf:"varint,1,opt,name=followed,proto3" json:"followed,omitempty"` // The tenant has a webhook, which may not have heard of the erasure yet.
+	Followed      bool                   `protobuf:"varint,1,opt,name=followed,proto3" json:"followed,omitempty"` // True if the tenant has a webhook, which may still need to receive the erasure event.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1021,9 +1021,9 @@ func (x *RecordErasureResponse) GetFollowed() bool {
 type ForgetPersonRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	User  uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
-	// Where a page begins among the rows of the conversation. Empty: the first one.
+	// A cursor into the conversation's rows. Empty for the first page.
 	After         []byte `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
-	Member        uint32 `protobuf:"varint,3,opt,name=member,proto3" json:"member,omitempty"` // Their number as a member; only in later pages.
+	Member        uint32 `protobuf:"varint,3,opt,name=member,proto3" json:"member,omitempty"` // The user's member number. Not set for the first page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1117,10 +1117,10 @@ func (*ForgetPersonResponse) Descriptor() ([]byte, []int) {
 
 type ForgetMessagesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Member         uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // 0: everybody.
-	From           uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`     // Seqs.
+	Member         uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The author's member number. Zero means all members.
+	From           uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`     // The first seq of the range.
 	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
-	OnlyRestricted bool                   `protobuf:"varint,4,opt,name=only_restricted,json=onlyRestricted,proto3" json:"only_restricted,omitempty"` // Only the posts that are not for all members: without their author, nobody can read them.
+	OnlyRestricted bool                   `protobuf:"varint,4,opt,name=only_restricted,json=onlyRestricted,proto3" json:"only_restricted,omitempty"` // Deletes only posts with restricted readers, which are unreadable without their author.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1467,8 +1467,8 @@ func (*ForgetRelationResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{31}
 }
 
-// AccountErased is the last event of a user, whether they or the operator have deleted the account, or it
-// was not used for too long. The server signs out all of their devices.
+// AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
+// the user's last event, and all their devices are signed out.
 type AccountErased struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1505,11 +1505,10 @@ func (*AccountErased) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_accounts_proto_rawDescGZIP(), []int{32}
 }
 
-// AccountIdle says that the account was not used for a long time, and will be deleted unless its
-// owner connects.
+// AccountIdle warns a user that their inactive account will be deleted in 14 days unless they connect.
 type AccountIdle struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // Unix milliseconds.
+	ErasedAt      int64                  `protobuf:"varint,1,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"` // When the account will be deleted, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1551,12 +1550,12 @@ func (x *AccountIdle) GetErasedAt() int64 {
 	return 0
 }
 
-// A DataLocation names another entity that may have rows about the user, if no other row of the user
-// names it.
+// A DataLocation points to another entity that may store data about the user. It is needed only if none of
+// the user's other rows refers to that entity.
 type DataLocation struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	GrantsPrivilege bool                   `protobuf:"varint,1,opt,name=grants_privilege,json=grantsPrivilege,proto3" json:"grants_privilege,omitempty"` // The entity is a person who is a contact of the user, has an exception that allows something, or is a FalseAgeAdult.
-	HasPrivilege    bool                   `protobuf:"varint,2,opt,name=has_privilege,json=hasPrivilege,proto3" json:"has_privilege,omitempty"`          // The same, the other way round.
+	GrantsPrivilege bool                   `protobuf:"varint,1,opt,name=grants_privilege,json=grantsPrivilege,proto3" json:"grants_privilege,omitempty"` // The other user is this user's contact, allowed privacy exception or FalseAgeAdult.
+	HasPrivilege    bool                   `protobuf:"varint,2,opt,name=has_privilege,json=hasPrivilege,proto3" json:"has_privilege,omitempty"`          // The other user's row has grants_privilege set for this user.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }

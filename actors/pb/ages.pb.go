@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// An AgeBand is all that the server knows about a person's age.
+// An AgeBand is an age range. The server stores it instead of the birth date.
 type AgeBand int32
 
 const (
@@ -80,8 +80,9 @@ func (AgeBand) EnumDescriptor() ([]byte, []int) {
 type DeclareAgeRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	BirthDate string                 `protobuf:"bytes,2,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // "2010-05-31"
-	// Where the person lives, as in ISO 3166: "DE". It is needed if Get says so, and is not stored.
+	BirthDate string                 `protobuf:"bytes,2,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // In the form YYYY-MM-DD.
+	// The ISO 3166 code of the user's country of residence, such as "DE". Required if Get returns
+	// `country_asked`. It is not stored.
 	Country       string `protobuf:"bytes,3,opt,name=country,proto3" json:"country,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -140,9 +141,9 @@ func (x *DeclareAgeRequest) GetCountry() string {
 
 type DeclareAgeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Band  AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN: the person is too young for this server.
-	// They are too young, and no other date is accepted from them or on this device before this
-	// time. Unix milliseconds; 0: they are old enough.
+	Band  AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN if the user is too young for this server.
+	// If the user is too young, the end of their lockout in Unix milliseconds; otherwise zero. Until then,
+	// no other birth date is accepted from this user or device.
 	RefusedUntil  int64 `protobuf:"varint,2,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -230,13 +231,14 @@ func (*GetAgeRequest) Descriptor() ([]byte, []int) {
 
 type GetAgeResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
-	Asked        bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // The tenant asks for the age. If not, Declare is refused.
+	Asked        bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // True if the tenant asks for ages. Otherwise Declare fails.
 	Band         AgeBand                `protobuf:"varint,2,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
 	RefusedUntil int64                  `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"` // As in DeclareAgeResponse.
-	CountryAsked bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // Declare needs a country.
-	// The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not.
+	CountryAsked bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // True if Declare requires a country.
+	// If the account is frozen pending an age review, the time at which it unfreezes automatically, in Unix
+	// milliseconds; otherwise zero.
 	FrozenUntil   int64 `protobuf:"varint,5,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"`
-	Guardians     bool  `protobuf:"varint,6,opt,name=guardians,proto3" json:"guardians,omitempty"` // Minors need a guardian here.
+	Guardians     bool  `protobuf:"varint,6,opt,name=guardians,proto3" json:"guardians,omitempty"` // True if the tenant requires guardians for users below a certain age.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -317,7 +319,7 @@ type ReportAgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // How the caller knows. Only who runs the server reads it.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Why the caller believes the user is underage. Visible only to the operator.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -463,7 +465,7 @@ func (x *ListAgeReportedRequest) GetLimit() uint32 {
 
 type ListAgeReportedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*AgeCaseItem         `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
+	People        []*AgeCaseItem         `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Sorted by user number.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -560,10 +562,10 @@ func (x *AgeReportsRequest) GetUserId() string {
 type AgeReportsResponse struct {
 	state         protoimpl.MessageState       `protogen:"open.v1"`
 	Band          AgeBand                      `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // Correct or Dismiss was called for the person before.
+	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // True if the user's age was already reviewed with Correct or Dismiss.
 	FrozenUntil   int64                        `protobuf:"varint,3,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"` // As in GetAgeResponse.
 	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
-	Pending       bool                         `protobuf:"varint,5,opt,name=pending,proto3" json:"pending,omitempty"` // They wait for a decision. Those who have reported them may have been erased.
+	Pending       bool                         `protobuf:"varint,5,opt,name=pending,proto3" json:"pending,omitempty"` // True if a review is pending, even if all reporters have since been erased.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,8 +640,9 @@ type CorrectAgeRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	BirthDate string                 `protobuf:"bytes,3,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"` // As in DeclareAgeRequest.
-	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest; empty: only min_age counts.
-	// Confirms that the person is too young, and is to be erased. A date that says otherwise is refused.
+	Country   string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"`                      // As in DeclareAgeRequest. If empty, only `min_age` applies.
+	// Confirms that the underage user's account should be erased. If the user is old enough, the call fails
+	// with `user_not_underage`.
 	Erase         bool `protobuf:"varint,5,opt,name=erase,proto3" json:"erase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -712,7 +715,7 @@ func (x *CorrectAgeRequest) GetErase() bool {
 
 type CorrectAgeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN: the person is too young, and is being erased.
+	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN if the user is too young and is being erased.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -997,7 +1000,7 @@ func (*ExpireAgeReportsResponse) Descriptor() ([]byte, []int) {
 type UpdateAgeQueueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`    // User number.
-	Person        *AgeCaseItem           `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // Absent: they are taken out.
+	Person        *AgeCaseItem           `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // If absent, the user is removed from the queue.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1509,7 +1512,7 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 type RecheckRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`                      // User ids.
-	FalseAge      bool                   `protobuf:"varint,2,opt,name=false_age,json=falseAge,proto3" json:"false_age,omitempty"` // These people are adults who have posed as minors.
+	FalseAge      bool                   `protobuf:"varint,2,opt,name=false_age,json=falseAge,proto3" json:"false_age,omitempty"` // True if `people` are adults who posed as minors.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1674,12 +1677,12 @@ func (*RecheckPrivilegesResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
 }
 
-// AgeChanged says that the server knows another age band of the user: they, or their app, have
-// said it, or they have grown older. It also comes if an adult turns out to have posed as a minor earlier.
+// AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
+// get older. It is also sent when an adult is found to have posed as a minor.
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	Rechecked     bool                   `protobuf:"varint,4,opt,name=rechecked,proto3" json:"rechecked,omitempty"` // A stricter rule applies than was known. What the right age would have prevented ends.
+	Rechecked     bool                   `protobuf:"varint,4,opt,name=rechecked,proto3" json:"rechecked,omitempty"` // True if stricter rules now apply, so relationships that violate them are ended.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1728,20 +1731,21 @@ func (x *AgeChanged) GetRechecked() bool {
 	return false
 }
 
-// An Age is what is known about a person's age. The birth date is not stored.
+// An Age holds a user's age band and review state. The birth date is not stored.
 type Age struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Band  AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	// When the band ends, in Unix milliseconds; 0: never. It is the first day of the month after
-	// the birthday, because the exact day would be the birth date.
+	// When the band ends, in Unix milliseconds, or zero for adults. It is rounded up to the first day of the
+	// next month, because the exact day would reveal the birth date.
 	EndsAt int64 `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
-	// The person is too young. Unix milliseconds: they cannot give another date before this time.
+	// For an underage user, when they may enter a birth date again, in Unix milliseconds.
 	RefusedUntil int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
-	// Whoever runs the server has decided about it. Reports do not freeze the account any more.
+	// True if the operator has reviewed the age. Reports can then no longer freeze the account.
 	Checked   bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
-	Corrected bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // They have replaced it, so that tokens cannot.
+	Corrected bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // True if the operator set the age. Tokens cannot override it.
 	WasFrozen bool `protobuf:"varint,6,opt,name=was_frozen,json=wasFrozen,proto3" json:"was_frozen,omitempty"` // Reports freeze an account only once.
-	// Only of an adult who was a minor here: the ends_at of their last band. It shows whether a later birth date contradicts that.
+	// For an adult who used the server as a minor, the ends_at of their last band. It is used to detect a
+	// contradictory birth date later.
 	MinorUntil int64 `protobuf:"varint,7,opt,name=minor_until,json=minorUntil,proto3" json:"minor_until,omitempty"`
 	// When the server stopped treating the user as a minor, in Unix milliseconds; 0 if it has not.
 	AdultSince    int64 `protobuf:"varint,8,opt,name=adult_since,json=adultSince,proto3" json:"adult_since,omitempty"`
@@ -1835,7 +1839,8 @@ func (x *Age) GetAdultSince() int64 {
 	return 0
 }
 
-// A FalseAgeAdult is an adult who has posed as a minor, and had a tie with the user, who was one.
+// A FalseAgeAdult marks an adult who posed as a minor and was connected to this user while this user was a
+// minor.
 type FalseAgeAdult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1872,7 +1877,7 @@ func (*FalseAgeAdult) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
 }
 
-// An AgeRefusal belongs to a device. It does not say who has used the device.
+// An AgeRefusal is a device's underage lockout. It does not identify the user who caused it.
 type AgeRefusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
@@ -1917,12 +1922,12 @@ func (x *AgeRefusal) GetUntil() int64 {
 	return 0
 }
 
-// An AgeReport is what the user has said about the age of somebody else.
+// An AgeReport is this user's report that another user is underage.
 type AgeReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Empty: somebody has decided about it.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Cleared when the report is closed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1978,11 +1983,12 @@ func (x *AgeReport) GetReason() string {
 	return ""
 }
 
-// An AgeCase says who has reported the user. It is not in their export, which would betray these people.
+// An AgeCase lists the reports that this user is underage. It is excluded from the user's export, to
+// protect the reporters.
 type AgeCase struct {
 	state         protoimpl.MessageState       `protogen:"open.v1"`
-	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"` // Without their reasons, which those who gave them have.
-	Until         int64                        `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`    // When it ends without a decision, in Unix milliseconds.
+	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"` // The reasons are omitted; each is stored with its reporter.
+	Until         int64                        `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`    // When the case expires if not reviewed, in Unix milliseconds.
 	Frozen        bool                         `protobuf:"varint,3,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2039,11 +2045,11 @@ func (x *AgeCase) GetFrozen() bool {
 	return false
 }
 
-// An AgeCaseItem is somebody who may be too young.
+// An AgeCaseItem is an entry in the tenant's queue of users who were reported as underage.
 type AgeCaseItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // Of the first report, in Unix milliseconds.
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // The time of the first report, in Unix milliseconds.
 	Reports       uint32                 `protobuf:"varint,3,opt,name=reports,proto3" json:"reports,omitempty"`
 	Frozen        bool                   `protobuf:"varint,4,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2110,10 +2116,10 @@ func (x *AgeCaseItem) GetFrozen() bool {
 
 type AgeReportsResponse_Report struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has made it.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The reporter.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                      // Unix milliseconds.
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Close         bool                   `protobuf:"varint,4,opt,name=close,proto3" json:"close,omitempty"` // They are a friend, a contact or the guardian of the person.
+	Close         bool                   `protobuf:"varint,4,opt,name=close,proto3" json:"close,omitempty"` // True if the reporter is the user's friend, contact or guardian.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

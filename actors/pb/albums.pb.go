@@ -25,10 +25,10 @@ type RemovalRequest_State int32
 
 const (
 	RemovalRequest_WAITING    RemovalRequest_State = 0
-	RemovalRequest_REMOVED    RemovalRequest_State = 1 // By a person.
+	RemovalRequest_REMOVED    RemovalRequest_State = 1 // A user removed the item.
 	RemovalRequest_KEPT       RemovalRequest_State = 2
-	RemovalRequest_LAPSED     RemovalRequest_State = 3 // Nobody has answered, so the item was removed.
-	RemovalRequest_UNANSWERED RemovalRequest_State = 4 // Nobody has answered, and the item stays, because it was not hidden.
+	RemovalRequest_LAPSED     RemovalRequest_State = 3 // The request expired while the item was hidden, so the item was removed.
+	RemovalRequest_UNANSWERED RemovalRequest_State = 4 // The request expired while the item was visible, so the item was kept.
 )
 
 // Enum value maps for RemovalRequest_State.
@@ -76,23 +76,28 @@ func (RemovalRequest_State) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{34, 0}
 }
 
-// An AlbumView is an album as one reader sees it.
+// An AlbumView is an album as the caller sees it.
 type AlbumView struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Seq             uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of its post.
-	Title           string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
-	By              string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`           // User id of its maker; empty: they were erased.
-	At              int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`          // Unix milliseconds.
-	Shared          bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Other members may add to it.
-	About           uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, if the caller may read that.
-	Items           uint32                 `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`    // Their number: without those that a removal request hides, but with others that the caller may not see.
-	Preview         []*AlbumItemView       `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to six items: the cover, then the latest ones.
-	MayAdd          bool                   `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
-	PendingRemoval  uint32                 `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items about which the caller can answer a removal request.
-	RemovalRequests []*OwnRemovalRequest   `protobuf:"bytes,11,rep,name=removal_requests,json=removalRequests,proto3" json:"removal_requests,omitempty"` // Of the caller.
-	OnWeb           bool                   `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                              // It is on the open web whenever its tribe is. Tell those who add to it.
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Seq    uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the album's post.
+	Title  string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	By     string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`          // The creator's user ID. Empty if their account was erased.
+	At     int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
+	Shared bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"` // Whether other members can add items.
+	About  uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`   // The seq of the related post. Zero if there is none or the caller cannot read it.
+	// The number of items, excluding items hidden by a removal request. It can include items that the caller
+	// cannot see for other reasons, such as a block.
+	Items   uint32           `protobuf:"varint,7,opt,name=items,proto3" json:"items,omitempty"`
+	Preview []*AlbumItemView `protobuf:"bytes,8,rep,name=preview,proto3" json:"preview,omitempty"` // Up to 6 items: the cover, then the newest items.
+	// Whether the caller can add items.
+	MayAdd          bool                 `protobuf:"varint,9,opt,name=may_add,json=mayAdd,proto3" json:"may_add,omitempty"`
+	PendingRemoval  uint32               `protobuf:"varint,10,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"`   // The number of items with a removal request that the caller can decide.
+	RemovalRequests []*OwnRemovalRequest `protobuf:"bytes,11,rep,name=removal_requests,json=removalRequests,proto3" json:"removal_requests,omitempty"` // The caller's removal requests in this album.
+	// Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
+	// users about this before they add items.
+	OnWeb         bool `protobuf:"varint,12,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AlbumView) Reset() {
@@ -215,12 +220,13 @@ type AlbumItemView struct {
 	Id        uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Item      *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
 	Caption   string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
-	By        string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // User id of whoever has added it.
+	By        string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // The uploader's user ID.
 	At        int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	MayRemove bool                   `protobuf:"varint,6,opt,name=may_remove,json=mayRemove,proto3" json:"may_remove,omitempty"`
-	// Only for those who can answer a removal request: when it lapses, in Unix milliseconds; 0: there is none.
+	// When the pending removal request expires, in Unix milliseconds. Zero if there is no request or the
+	// caller cannot decide it.
 	RemovalDeadline int64 `protobuf:"varint,7,opt,name=removal_deadline,json=removalDeadline,proto3" json:"removal_deadline,omitempty"`
-	Hidden          bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // From all others, and it is removed at that time.
+	Hidden          bool  `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"` // Whether the request hides the item. A hidden item is removed at the deadline.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -311,13 +317,13 @@ func (x *AlbumItemView) GetHidden() bool {
 	return false
 }
 
-// An OwnRemovalRequest says what has become of a removal request of the caller.
+// An OwnRemovalRequest is the status of a removal request that the caller made.
 type OwnRemovalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ItemId        uint64                 `protobuf:"varint,1,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
 	State         RemovalRequest_State   `protobuf:"varint,2,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
-	Hidden        bool                   `protobuf:"varint,4,opt,name=hidden,proto3" json:"hidden,omitempty"` // While it waits.
+	Hidden        bool                   `protobuf:"varint,4,opt,name=hidden,proto3" json:"hidden,omitempty"` // Whether the item is hidden while the request is pending.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -385,9 +391,9 @@ type CreateAlbumRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Title          string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`     // Up to 100 characters.
-	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // As in SendRequest.
-	Shared         bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // All members who read it may add to it. Only in a tribe.
-	About          uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, such as a meetup; 0: none.
+	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // Who can see the album. See SendRequest.readers.
+	Shared         bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // Lets every member who can read the album add items. Available only in tribes.
+	About          uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Optional. The seq of a related post, such as a meetup.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -466,7 +472,7 @@ func (x *CreateAlbumRequest) GetAbout() uint64 {
 
 type CreateAlbumResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of its post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the album's post.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -524,7 +530,7 @@ type ChangeAlbumRequest struct {
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Title          *string                `protobuf:"bytes,4,opt,name=title,proto3,oneof" json:"title,omitempty"`
 	Shared         *bool                  `protobuf:"varint,5,opt,name=shared,proto3,oneof" json:"shared,omitempty"`
-	CoverId        *uint64                `protobuf:"varint,6,opt,name=cover_id,json=coverId,proto3,oneof" json:"cover_id,omitempty"` // Id of an item; 0: the latest one.
+	CoverId        *uint64                `protobuf:"varint,6,opt,name=cover_id,json=coverId,proto3,oneof" json:"cover_id,omitempty"` // The ID of the cover item. Zero uses the newest item.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -642,7 +648,7 @@ type ListAlbumsRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // 12 is the default and the maximum.
-	About          uint64                 `protobuf:"varint,4,opt,name=about,proto3" json:"about,omitempty"`  // Only the albums that belong to the post with this seq.
+	About          uint64                 `protobuf:"varint,4,opt,name=about,proto3" json:"about,omitempty"`  // If set, returns only albums related to the post with this seq.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -705,7 +711,8 @@ func (x *ListAlbumsRequest) GetAbout() uint64 {
 	return 0
 }
 
-// ListAlbumsResponse may contain fewer albums than the limit, or none. Only an empty cursor means that there are no more.
+// ListAlbumsResponse is a page of albums. A page can be short or empty; keep paging until `cursor` is
+// empty.
 type ListAlbumsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Albums        []*AlbumView           `protobuf:"bytes,1,rep,name=albums,proto3" json:"albums,omitempty"`
@@ -860,7 +867,7 @@ type AlbumItemsRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // 60 is the default and the maximum.
-	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Only those about which the caller can answer a removal request.
+	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Returns only items with a removal request that the caller can decide.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -930,7 +937,8 @@ func (x *AlbumItemsRequest) GetPendingRemoval() bool {
 	return false
 }
 
-// AlbumItemsResponse may contain fewer items than the limit, or none. Only an empty cursor means that there are no more.
+// AlbumItemsResponse is a page of items. A page can be short or empty; keep paging until `cursor` is
+// empty.
 type AlbumItemsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*AlbumItemView       `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
@@ -988,7 +996,7 @@ type AddToAlbumRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Items          []*Album_Item          `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"` // From 1 to 10. Each may have a caption of up to 300 characters.
+	Items          []*Album_Item          `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"` // 1 to 10 items, each with an optional caption of up to 300 characters.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1698,7 +1706,7 @@ func (*ExpireRemovalRequestsResponse) Descriptor() ([]byte, []int) {
 type SweepAlbumsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
-	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // With item_id: the last item that was looked at.
+	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // seq and item_id identify the last item that was scanned.
 	ItemId        uint64                 `protobuf:"varint,3,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1879,10 +1887,10 @@ func (*ClearAlbumsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_albums_albums_proto_rawDescGZIP(), []int{30}
 }
 
-// AlbumChanged is sent when an album or its items have changed. Get it again.
+// AlbumChanged is sent when an album or its items change. Clients should refetch the album.
 type AlbumChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of its post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the album's post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1924,15 +1932,15 @@ func (x *AlbumChanged) GetSeq() uint64 {
 	return 0
 }
 
-// AlbumSettings make a post an album.
+// AlbumSettings stores the state of an album. A post is an album if it has this row.
 type AlbumSettings struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shared        bool                   `protobuf:"varint,1,opt,name=shared,proto3" json:"shared,omitempty"`
 	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"`
-	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // The item may be gone.
-	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // Of an item.
-	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // For each item that was removed because nobody has answered a removal request: the member who had added it.
-	Barred        []uint64               `protobuf:"fixed64,6,rep,packed,name=barred,proto3" json:"barred,omitempty"`          // The fingerprints of the latest 500 files that cannot be added again.
+	CoverId       uint64                 `protobuf:"varint,3,opt,name=cover_id,json=coverId,proto3" json:"cover_id,omitempty"` // May refer to a deleted item.
+	LastId        uint64                 `protobuf:"varint,4,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`    // The highest item ID assigned so far.
+	Lapsed        []uint32               `protobuf:"varint,5,rep,packed,name=lapsed,proto3" json:"lapsed,omitempty"`           // The uploader's member number for each item removed by an unanswered request.
+	Barred        []uint64               `protobuf:"fixed64,6,rep,packed,name=barred,proto3" json:"barred,omitempty"`          // Fingerprints of files that cannot be added again. The latest 500 are kept.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2009,17 +2017,17 @@ func (x *AlbumSettings) GetBarred() []uint64 {
 	return nil
 }
 
-// An AlbumEntry is an item of an album. Its ids rise.
+// An AlbumEntry stores one album item. Item IDs increase within an album.
 type AlbumEntry struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
-	By                 uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // Member number.
+	By                 uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // The uploader's member number.
 	Item               *Album_Item            `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
 	Caption            string                 `protobuf:"bytes,3,opt,name=caption,proto3" json:"caption,omitempty"`
 	At                 int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`                                                             // Unix milliseconds.
-	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Since when a removal request waits; 0: none does.
-	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // By a removal request.
-	EditedAt           int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`                                 // Of the caption, in Unix milliseconds; 0: never.
-	Fingerprint        uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`                                          // A keyed hash of the bytes of its file, which is different in each album.
+	RemovalRequestedAt int64                  `protobuf:"varint,5,opt,name=removal_requested_at,json=removalRequestedAt,proto3" json:"removal_requested_at,omitempty"` // Unix milliseconds. Zero if no request is pending.
+	Hidden             bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                                                     // Whether a removal request hides the item.
+	EditedAt           int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`                                 // When the caption was last edited, in Unix milliseconds. Zero if never.
+	Fingerprint        uint64                 `protobuf:"fixed64,8,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`                                          // A keyed hash of the file's content. It differs between albums.
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2110,12 +2118,13 @@ func (x *AlbumEntry) GetFingerprint() uint64 {
 	return 0
 }
 
-// A RemovalRequest is somebody's wish that an item is removed. Nobody else learns whose it is.
+// A RemovalRequest stores a user's request to remove an item. The requester is never revealed to other
+// users.
 type RemovalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         RemovalRequest_State   `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.RemovalRequest_State" json:"state,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
-	Hid           bool                   `protobuf:"varint,3,opt,name=hid,proto3" json:"hid,omitempty"` // It has hidden the item.
+	Hid           bool                   `protobuf:"varint,3,opt,name=hid,proto3" json:"hid,omitempty"` // Whether this request hid the item.
 	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

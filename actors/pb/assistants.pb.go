@@ -25,11 +25,11 @@ type Grant_Scope int32
 
 const (
 	Grant_SCOPE_UNSPECIFIED Grant_Scope = 0
-	Grant_CONVERSATION      Grant_Scope = 1 // The latest messages of a conversation, or posts and comments of a tribe, in a range of time.
-	Grant_MESSAGES          Grant_Scope = 2 // Chosen messages.
-	Grant_TAGS              Grant_Scope = 3 // Their interests.
-	Grant_AREA              Grant_Scope = 4 // Where they are, to a tenth of a degree.
-	Grant_RECOMMENDATIONS   Grant_Scope = 5 // The tribes and meetups that are recommended to them.
+	Grant_CONVERSATION      Grant_Scope = 1 // The most recent messages of a conversation, or posts and comments of a tribe, within a time range.
+	Grant_MESSAGES          Grant_Scope = 2 // Individually selected messages.
+	Grant_TAGS              Grant_Scope = 3 // The user's interests.
+	Grant_AREA              Grant_Scope = 4 // The user's location, rounded to 0.1 degrees.
+	Grant_RECOMMENDATIONS   Grant_Scope = 5 // The tribes and meetups recommended to the user.
 )
 
 // Enum value maps for Grant_Scope.
@@ -79,7 +79,7 @@ func (Grant_Scope) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{15, 0}
 }
 
-// A Field is a kind of data that the model has got.
+// A Field is a category of data that was sent to the model.
 type AnswerReceipt_Field int32
 
 const (
@@ -87,11 +87,11 @@ const (
 	AnswerReceipt_QUESTION          AnswerReceipt_Field = 1
 	AnswerReceipt_TALK              AnswerReceipt_Field = 2 // Earlier questions and answers, and texts that were forwarded to the assistant.
 	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts, links and times of the sources, the dates of meetups, and the names of their conversations.
-	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // First names of those who wrote the sources or are mentioned in them.
+	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // The first names of the sources' authors and of the users they mention.
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
 	AnswerReceipt_RECOMMENDATIONS   AnswerReceipt_Field = 7
-	AnswerReceipt_IS_MINOR          AnswerReceipt_Field = 8 // That the asker is a minor. Only they see this.
+	AnswerReceipt_IS_MINOR          AnswerReceipt_Field = 8 // The fact that the asker is a minor. Visible only to the asker.
 )
 
 // Enum value maps for AnswerReceipt_Field.
@@ -186,10 +186,10 @@ func (*ListAssistantsRequest) Descriptor() ([]byte, []int) {
 type ListAssistantsResponse struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Assistants      []*AssistantItem       `protobuf:"bytes,1,rep,name=assistants,proto3" json:"assistants,omitempty"`
-	Agreed          bool                   `protobuf:"varint,2,opt,name=agreed,proto3" json:"agreed,omitempty"`                                            // The caller has agreed to the purpose "assistants".
-	QuestionsPerDay uint32                 `protobuf:"varint,3,opt,name=questions_per_day,json=questionsPerDay,proto3" json:"questions_per_day,omitempty"` // For all assistants together. They come back one by one.
+	Agreed          bool                   `protobuf:"varint,2,opt,name=agreed,proto3" json:"agreed,omitempty"`                                            // Whether the caller has consented to the purpose "assistants".
+	QuestionsPerDay uint32                 `protobuf:"varint,3,opt,name=questions_per_day,json=questionsPerDay,proto3" json:"questions_per_day,omitempty"` // The daily quota, shared by all assistants. It refills gradually.
 	QuestionsLeft   uint32                 `protobuf:"varint,4,opt,name=questions_left,json=questionsLeft,proto3" json:"questions_left,omitempty"`
-	RecordDays      uint32                 `protobuf:"varint,5,opt,name=record_days,json=recordDays,proto3" json:"record_days,omitempty"` // How long Usage has a question.
+	RecordDays      uint32                 `protobuf:"varint,5,opt,name=record_days,json=recordDays,proto3" json:"record_days,omitempty"` // How many days usage records are kept.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -265,10 +265,10 @@ type AssistantItem struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	About         string                 `protobuf:"bytes,3,opt,name=about,proto3" json:"about,omitempty"`
 	Model         string                 `protobuf:"bytes,4,opt,name=model,proto3" json:"model,omitempty"`
-	Provider      string                 `protobuf:"bytes,5,opt,name=provider,proto3" json:"provider,omitempty"`                              // Who runs the model.
+	Provider      string                 `protobuf:"bytes,5,opt,name=provider,proto3" json:"provider,omitempty"`                              // The organization that runs the model.
 	Privacy       string                 `protobuf:"bytes,6,opt,name=privacy,proto3" json:"privacy,omitempty"`                                // Link to the provider's privacy policy; may be empty.
-	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`                                   // The model runs on the server's own machine.
-	Scopes        []Grant_Scope          `protobuf:"varint,8,rep,packed,name=scopes,proto3,enum=kith.v1.Grant_Scope" json:"scopes,omitempty"` // What it can be granted.
+	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`                                   // Whether the model runs on the same machine as the server.
+	Scopes        []Grant_Scope          `protobuf:"varint,8,rep,packed,name=scopes,proto3,enum=kith.v1.Grant_Scope" json:"scopes,omitempty"` // The scopes that users can grant to this assistant.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -448,12 +448,14 @@ func (x *OpenAnswersResponse) GetAnswers() []*OpenAnswerItem {
 }
 
 type OpenAnswerItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // Its seq.
-	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id, like `asker`.
-	Asker         string                 `protobuf:"bytes,3,opt,name=asker,proto3" json:"asker,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Length        uint32                 `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"` // Of the text so far, in UTF-16 units.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Question  uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // The seq of the question.
+	Assistant string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
+	// The asker's user ID. Empty if the caller cannot read the question.
+	Asker string `protobuf:"bytes,3,opt,name=asker,proto3" json:"asker,omitempty"`
+	// The current attempt, from 1 to 3. Zero if generation has not started.
+	Attempt       uint32 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Length        uint32 `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"` // The length of the text so far, in UTF-16 code units.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -526,8 +528,8 @@ func (x *OpenAnswerItem) GetLength() uint32 {
 type AnswerTextRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // Of the question while the answer grows, and then of the answer.
-	Offset         uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // From where, in UTF-16 units.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // The question's seq while the answer is in progress, or the answer's seq afterward.
+	Offset         uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // Where to start reading, in UTF-16 code units.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -585,10 +587,10 @@ func (x *AnswerTextRequest) GetOffset() uint32 {
 
 type AnswerTextResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: the answer has ended.
-	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`   // Where the text begins. That may be before the offset of the request.
+	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // The current attempt, or zero if the answer has ended.
+	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`   // The offset of `text` in UTF-16 code units. It may be less than the requested offset.
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	More          bool                   `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"` // Ask again from the end of this text.
+	More          bool                   `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"` // If true, call again with the offset at which `text` ends.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -654,7 +656,7 @@ func (x *AnswerTextResponse) GetMore() bool {
 type AnswerReceiptRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // As in AnswerTextRequest.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The question's seq while the answer is in progress, or the answer's seq afterward.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -706,9 +708,10 @@ func (x *AnswerReceiptRequest) GetSeq() uint64 {
 type StopAnswerRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The seq of the question.
+	Question      uint64 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StopAnswerRequest) Reset() {
@@ -799,11 +802,12 @@ func (x *StopAnswerResponse) GetSeq() uint64 {
 	return 0
 }
 
-// AnswerPending says that an assistant will answer a question. It comes again while the answer does not grow.
+// AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
+// while the answer is stalled.
 type AnswerPending struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // Its seq.
-	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id.
+	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`  // The seq of the question.
+	Assistant     string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -852,13 +856,14 @@ func (x *AnswerPending) GetAssistant() string {
 	return ""
 }
 
-// AnswerChunk adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
-// model has failed. If the offset is beyond the text that you have, a piece was lost: call Assistants.Text.
+// AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
+// increased, generation restarted after a failure, so discard the text received so far. If `offset` is
+// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap.
 type AnswerChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Offset        uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // In UTF-16 units.
+	Offset        uint32                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // The position of `text` in the answer, in UTF-16 code units.
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -922,11 +927,12 @@ func (x *AnswerChunk) GetText() string {
 	return ""
 }
 
-// AnswerEnded says that no more pieces come. Drop the text so far: the message has what stays of it.
+// AnswerEnded is sent to the conversation's members when an answer stops streaming. Discard the streamed
+// text and show the answer's message instead.
 type AnswerEnded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      uint64                 `protobuf:"varint,1,opt,name=question,proto3" json:"question,omitempty"`
-	Answer        uint64                 `protobuf:"varint,2,opt,name=answer,proto3" json:"answer,omitempty"` // Its seq; 0: there is none, because the question, the asker or the assistant has gone.
+	Answer        uint64                 `protobuf:"varint,2,opt,name=answer,proto3" json:"answer,omitempty"` // The seq of the answer. Zero if the question was deleted, or the asker or assistant left.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -975,7 +981,7 @@ func (x *AnswerEnded) GetAnswer() uint64 {
 	return 0
 }
 
-// GrantsChanged says that the user has made a grant or has taken one back, or that a question has used one up.
+// GrantsChanged is sent to the user's devices when a grant is created, revoked or consumed by a question.
 type GrantsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1012,20 +1018,20 @@ func (*GrantsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_assistants_assistants_proto_rawDescGZIP(), []int{14}
 }
 
-// A Grant is something that an assistant may read when the user asks it.
+// A Grant allows an assistant to read certain data when it answers the user.
 type Grant struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Id             uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Assistant      string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id.
+	Assistant      string                 `protobuf:"bytes,2,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
 	Scope          Grant_Scope            `protobuf:"varint,3,opt,name=scope,proto3,enum=kith.v1.Grant_Scope" json:"scope,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,4,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Since          int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: messages from this time on.
-	Before         int64                  `protobuf:"varint,6,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: messages before this time; 0: also new ones.
+	Since          int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`   // The inclusive start of the time range, in Unix milliseconds.
+	Before         int64                  `protobuf:"varint,6,opt,name=before,proto3" json:"before,omitempty"` // The exclusive end of the time range, in Unix milliseconds. Zero includes future messages.
 	Messages       []*AnswerSource        `protobuf:"bytes,7,rep,name=messages,proto3" json:"messages,omitempty"`
 	Latitude       float64                `protobuf:"fixed64,8,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude      float64                `protobuf:"fixed64,9,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Until          int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"` // When the grant ends, in Unix milliseconds.
-	Once           bool                   `protobuf:"varint,11,opt,name=once,proto3" json:"once,omitempty"`   // The next question uses it up.
+	Until          int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"` // When the grant expires, in Unix milliseconds.
+	Once           bool                   `protobuf:"varint,11,opt,name=once,proto3" json:"once,omitempty"`   // Whether the grant applies only to the next question.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1137,12 +1143,12 @@ func (x *Grant) GetOnce() bool {
 	return false
 }
 
-// An AnswerSource says where a message is.
+// An AnswerSource identifies a message that an assistant has read or may read.
 type AnswerSource struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	ParentId       uint64                 `protobuf:"varint,3,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post.
+	ParentId       uint64                 `protobuf:"varint,3,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // For a comment in a receipt, the ID of the tribe or page. `post` is then the seq of the post.
 	Post           uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1208,17 +1214,19 @@ func (x *AnswerSource) GetPost() uint64 {
 
 type GrantRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Assistant      string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"` // User id.
+	Assistant      string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"` // The assistant's user ID.
 	Scope          Grant_Scope            `protobuf:"varint,2,opt,name=scope,proto3,enum=kith.v1.Grant_Scope" json:"scope,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // With CONVERSATION, like the next two.
-	Since          int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
-	Before         int64                  `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
-	Messages       []*AnswerSource        `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`   // With MESSAGES: up to 50.
-	Latitude       float64                `protobuf:"fixed64,7,opt,name=latitude,proto3" json:"latitude,omitempty"` // With AREA. Both are rounded to a tenth of a degree.
-	Longitude      float64                `protobuf:"fixed64,8,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Seconds        uint32                 `protobuf:"varint,9,opt,name=seconds,proto3" json:"seconds,omitempty"` // For how long, up to 30 days; 0: for the next question within ten minutes.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	ConversationId uint64                 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Required for the CONVERSATION scope.
+	// For the CONVERSATION scope, the inclusive start of the time range, in Unix milliseconds.
+	Since int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	// For the CONVERSATION scope, the exclusive end of the time range. Zero includes future messages.
+	Before        int64           `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
+	Messages      []*AnswerSource `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`   // For the MESSAGES scope, 1 to 50 messages.
+	Latitude      float64         `protobuf:"fixed64,7,opt,name=latitude,proto3" json:"latitude,omitempty"` // For the AREA scope. Both coordinates are rounded to 0.1 degrees.
+	Longitude     float64         `protobuf:"fixed64,8,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	Seconds       uint32          `protobuf:"varint,9,opt,name=seconds,proto3" json:"seconds,omitempty"` // The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantRequest) Reset() {
@@ -1526,22 +1534,22 @@ func (x *ListGrantsResponse) GetGrants() []*Grant {
 	return nil
 }
 
-// An AnswerReceipt says what a model was shown for an answer.
+// An AnswerReceipt lists the data that was sent to a model to produce an answer.
 type AnswerReceipt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Asker         uint32                 `protobuf:"varint,1,opt,name=asker,proto3" json:"asker,omitempty"`                                           // Their member number.
-	Sources       []*AnswerSource        `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`                                        // Read them with Messages.History. They may have gone since.
-	Fields        []AnswerReceipt_Field  `protobuf:"varint,3,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"` // Empty: the model was not asked.
+	Asker         uint32                 `protobuf:"varint,1,opt,name=asker,proto3" json:"asker,omitempty"`                                           // The asker's member number.
+	Sources       []*AnswerSource        `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`                                        // The messages that the model saw. Fetch them with Messages.History; some may have been deleted.
+	Fields        []AnswerReceipt_Field  `protobuf:"varint,3,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"` // Empty if the model was never called.
 	Provider      string                 `protobuf:"bytes,4,opt,name=provider,proto3" json:"provider,omitempty"`
 	Model         string                 `protobuf:"bytes,5,opt,name=model,proto3" json:"model,omitempty"`
-	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                    // The model has run on the server's own machine.
-	Earlier       uint32                 `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"`                // Number of messages of the talk.
-	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // Number of messages that are protected, delete themselves, or that their authors or the rules do not allow.
-	Partial       bool                   `protobuf:"varint,9,opt,name=partial,proto3" json:"partial,omitempty"`                // The grants had more than a model is shown at once, so only the latest messages were read.
-	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`          // Ids of those that it rests on, also through earlier answers.
-	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`            // Those elsewhere who were sent the question and the answer, to check them for harm.
-	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`           // It rests on texts that were forwarded to the assistant, also through earlier answers.
-	Authors       []*QuotedAuthor        `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`                // Whose words it may repeat, likewise. Clients do not get them.
+	Local         bool                   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`                    // Whether the model ran on the same machine as the server.
+	Earlier       uint32                 `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"`                // The number of earlier messages sent as chat history.
+	LeftOut       uint32                 `protobuf:"varint,8,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // The number of messages excluded as protected, disappearing, or disallowed by their authors or the rules.
+	Partial       bool                   `protobuf:"varint,9,opt,name=partial,proto3" json:"partial,omitempty"`                // Whether the granted messages exceeded the context limit, so that only the newest were sent.
+	Grants        []uint64               `protobuf:"varint,10,rep,packed,name=grants,proto3" json:"grants,omitempty"`          // The IDs of the grants that the answer used, directly or through earlier answers.
+	Reviewers     []string               `protobuf:"bytes,11,rep,name=reviewers,proto3" json:"reviewers,omitempty"`            // The external moderation services that received the question and the answer.
+	Forwarded     bool                   `protobuf:"varint,12,opt,name=forwarded,proto3" json:"forwarded,omitempty"`           // Whether the answer used forwarded messages, directly or through earlier answers.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,13,rep,name=authors,proto3" json:"authors,omitempty"`                // The authors that the answer may quote. Never sent to clients.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1667,12 +1675,12 @@ func (x *AnswerReceipt) GetAuthors() []*QuotedAuthor {
 	return nil
 }
 
-// A QuotedAuthor says where the name of an author is. After their erasure it leads to nobody.
+// A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased.
 type QuotedAuthor struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // Their number there. 0: the conversation itself, until it is dissolved.
-	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`     // Instead: the seq of a forwarded copy of their message.
+	Member         uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // The author's member number. Zero refers to the conversation itself, until it is dissolved.
+	Copy           uint64                 `protobuf:"varint,3,opt,name=copy,proto3" json:"copy,omitempty"`     // The seq of a forwarded copy of the author's message, as an alternative to `member`.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1772,18 +1780,18 @@ func (x *AuthorAllowsResponse) GetYes() bool {
 	return false
 }
 
-// An OpenAnswer is an answer that has not ended. Its key is the seq of the question.
+// An OpenAnswer is the state of an answer in progress, keyed by the seq of the question.
 type OpenAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Assistant     string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"`                    // Their member number.
+	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"`                    // The asker's member number.
 	AskedAt       int64                  `protobuf:"varint,3,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // Unix milliseconds, like grown_at.
 	GrownAt       int64                  `protobuf:"varint,4,opt,name=grown_at,json=grownAt,proto3" json:"grown_at,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: none has begun.
-	Length        uint32                 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`   // In UTF-16 units.
+	Attempt       uint32                 `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"` // Zero until the first attempt starts.
+	Length        uint32                 `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`   // In UTF-16 code units.
 	Bytes         uint32                 `protobuf:"varint,7,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	LastPart      uint32                 `protobuf:"varint,8,opt,name=last_part,json=lastPart,proto3" json:"last_part,omitempty"` // Its offset.
-	Care          bool                   `protobuf:"varint,9,opt,name=care,proto3" json:"care,omitempty"`                         // As in Generated.
+	LastPart      uint32                 `protobuf:"varint,8,opt,name=last_part,json=lastPart,proto3" json:"last_part,omitempty"` // The offset of the last AnswerPart.
+	Care          bool                   `protobuf:"varint,9,opt,name=care,proto3" json:"care,omitempty"`                         // Whether the question shows signs of self-harm. See Generated.care.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1881,12 +1889,13 @@ func (x *OpenAnswer) GetCare() bool {
 	return false
 }
 
-// An AnswerPart is a part of a text, by its offset in UTF-16 units. The seq is that of the question while the answer grows. A long
-// answer keeps its parts, under its own seq.
+// An AnswerPart is a piece of an answer's text, keyed by seq and UTF-16 offset. While the answer is in
+// progress, the key uses the question's seq. If the finished answer is too long for a message, its parts
+// move to the answer's seq.
 type AnswerPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"` // Their member number; 0: the answer has not ended.
+	Asker         uint32                 `protobuf:"varint,2,opt,name=asker,proto3" json:"asker,omitempty"` // The asker's member number, or zero while the answer is in progress.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1935,15 +1944,15 @@ func (x *AnswerPart) GetAsker() uint32 {
 	return 0
 }
 
-// An OpenQuestion is a question of the user that is being answered.
+// An OpenQuestion tracks one of the user's questions while it is being answered.
 type OpenQuestion struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it came through the AI API.
+	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Zero for a question asked through the AI API.
 	Question        uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
-	Grants          []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`                                             // As they were when it was asked.
+	Grants          []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`                                             // A snapshot of the grants at the time of the question.
 	Until           int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                              // Unix milliseconds.
-	Withdrawn       bool                   `protobuf:"varint,5,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`                                      // One of the grants, or the consent, was taken back.
-	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Unix milliseconds; only through the AI API, whose answers end with the server.
+	Withdrawn       bool                   `protobuf:"varint,5,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`                                      // Whether the consent or one of the grants has been revoked.
+	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Unix milliseconds. Set only for the AI API, whose answers do not survive a restart.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2020,10 +2029,10 @@ func (x *OpenQuestion) GetServerStartedAt() int64 {
 	return 0
 }
 
-// QuestionQuota counts the user's questions.
+// QuestionQuota tracks the user's daily quota of questions.
 type QuestionQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // Unix milliseconds.
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // When the quota is fully refilled, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2065,7 +2074,7 @@ func (x *QuestionQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-// An AssistantUse is the record of one question.
+// An AssistantUse is the usage record of one question.
 type AssistantUse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
@@ -2075,9 +2084,9 @@ type AssistantUse struct {
 	Scopes        []Grant_Scope          `protobuf:"varint,5,rep,packed,name=scopes,proto3,enum=kith.v1.Grant_Scope" json:"scopes,omitempty"`
 	Fields        []AnswerReceipt_Field  `protobuf:"varint,6,rep,packed,name=fields,proto3,enum=kith.v1.AnswerReceipt_Field" json:"fields,omitempty"`
 	Sources       uint32                 `protobuf:"varint,7,opt,name=sources,proto3" json:"sources,omitempty"`
-	Digest        []byte                 `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`                                // A keyed hash of all that the model was shown.
-	Ending        Generated_Ending       `protobuf:"varint,9,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified: it has not ended, or the server has failed meanwhile.
-	Verdict       string                 `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`                             // The category for which the reviewer has blocked it.
+	Digest        []byte                 `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`                                // A keyed hash of the model's entire input.
+	Ending        Generated_Ending       `protobuf:"varint,9,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified if the answer is in progress or was interrupted by a server failure.
+	Verdict       string                 `protobuf:"bytes,10,opt,name=verdict,proto3" json:"verdict,omitempty"`                             // The moderation category, if the question or answer was blocked.
 	PromptTokens  uint32                 `protobuf:"varint,11,opt,name=prompt_tokens,json=promptTokens,proto3" json:"prompt_tokens,omitempty"`
 	AnswerTokens  uint32                 `protobuf:"varint,12,opt,name=answer_tokens,json=answerTokens,proto3" json:"answer_tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2198,11 +2207,12 @@ func (x *AssistantUse) GetAnswerTokens() uint32 {
 	return 0
 }
 
-// UseTexts has the texts of a question, with the key of its record. It needs the consent "improve_assistants".
+// UseTexts stores the text of a question and its answer under the same key as the usage record. It is
+// written only if the user has consented to "improve_assistants".
 type UseTexts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"` // Up to 4 KiB of it, like the answer.
-	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`     // Empty if it rests on messages of other people.
+	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"` // Truncated to 4 KiB, as is the answer.
+	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`     // Empty if the answer is based on other users' messages.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2251,10 +2261,10 @@ func (x *UseTexts) GetAnswer() string {
 	return ""
 }
 
-// A KeptQuestion leads from a message to the texts in its record. They are kept only while this row is there.
+// A KeptQuestion maps a message to its UseTexts row. The texts are kept only while this row exists.
 type KeptQuestion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"` // The number of the record.
+	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"` // The number of the usage record.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2402,7 +2412,7 @@ func (*ForgetUseTextsResponse) Descriptor() ([]byte, []int) {
 
 type ListUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Omit it for the first page.
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2515,7 +2525,7 @@ func (x *AuditUsageRequest) GetLimit() uint32 {
 type ListUsageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Uses          []*UseItem             `protobuf:"bytes,1,rep,name=uses,proto3" json:"uses,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: there is no more.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,11 +2629,11 @@ func (x *UseItem) GetTexts() *UseTexts {
 type AdmitQuestionRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Assistant       string                 `protobuf:"bytes,1,opt,name=assistant,proto3" json:"assistant,omitempty"`
-	ConversationId  uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: it comes through the AI API. Otherwise a repeated request is not counted again.
+	ConversationId  uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Zero for the AI API. In a conversation, retries of a question are charged only once.
 	Question        uint64                 `protobuf:"varint,3,opt,name=question,proto3" json:"question,omitempty"`
 	InGroup         bool                   `protobuf:"varint,4,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
-	WithTools       bool                   `protobuf:"varint,5,opt,name=with_tools,json=withTools,proto3" json:"with_tools,omitempty"`                     // Through the AI API: it may read messages. Otherwise it uses no grant.
-	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Questions through the AI API with another time have ended in a crash.
+	WithTools       bool                   `protobuf:"varint,5,opt,name=with_tools,json=withTools,proto3" json:"with_tools,omitempty"`                     // Whether an AI API request may read messages with tools. Without tools, it uses no grants.
+	ServerStartedAt int64                  `protobuf:"varint,6,opt,name=server_started_at,json=serverStartedAt,proto3" json:"server_started_at,omitempty"` // Used to close AI API questions left open by an earlier server process.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2702,9 +2712,9 @@ func (x *AdmitQuestionRequest) GetServerStartedAt() int64 {
 
 type AdmitQuestionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Refusal       Generated_Ending       `protobuf:"varint,1,opt,name=refusal,proto3,enum=kith.v1.Generated_Ending" json:"refusal,omitempty"` // Unspecified: they may ask.
-	Use           uint64                 `protobuf:"varint,2,opt,name=use,proto3" json:"use,omitempty"`                                       // For RecordOutcome.
-	Strict        bool                   `protobuf:"varint,3,opt,name=strict,proto3" json:"strict,omitempty"`                                 // They are a minor.
+	Refusal       Generated_Ending       `protobuf:"varint,1,opt,name=refusal,proto3,enum=kith.v1.Generated_Ending" json:"refusal,omitempty"` // Why the question was rejected. Unspecified if it was admitted.
+	Use           uint64                 `protobuf:"varint,2,opt,name=use,proto3" json:"use,omitempty"`                                       // The usage record's number, to pass to RecordOutcome.
+	Strict        bool                   `protobuf:"varint,3,opt,name=strict,proto3" json:"strict,omitempty"`                                 // Whether the asker is a minor.
 	Grants        []*Grant               `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2771,8 +2781,8 @@ func (x *AdmitQuestionResponse) GetGrants() []*Grant {
 type RecordOutcomeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Use           uint64                 `protobuf:"varint,1,opt,name=use,proto3" json:"use,omitempty"`
-	Outcome       *AssistantUse          `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // Its fields from `fields` on.
-	Texts         *UseTexts              `protobuf:"bytes,3,opt,name=texts,proto3" json:"texts,omitempty"`     // They are dropped unless the person has agreed.
+	Outcome       *AssistantUse          `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // Only `fields` and the fields declared after it are used.
+	Texts         *UseTexts              `protobuf:"bytes,3,opt,name=texts,proto3" json:"texts,omitempty"`     // Discarded unless the user has consented to "improve_assistants".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2955,14 +2965,14 @@ func (x *IsQuestionOpenResponse) GetYes() bool {
 type ReadPassagesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // As in Grant.
+	Since          int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // The time range, as in Grant.
 	Before         int64                  `protobuf:"varint,3,opt,name=before,proto3" json:"before,omitempty"`
-	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`            // Instead of a range.
-	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // At most so much text, the latest first; 0: 32 KiB. The most is 512 KiB.
-	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // Only what all members may read.
-	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // Ids of those of the question. An earlier answer that rests on another one is left out.
-	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                     // At most so many messages; 0: 300. The most is 500.
-	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`           // The comments of the range, instead of the posts.
+	Seqs           []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`            // Specific messages to read instead of a time range.
+	Bytes          uint32                 `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`                 // The text size limit; newer messages take priority. Default 32 KiB, maximum 512 KiB.
+	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"` // If true, returns only messages that all members can read.
+	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`        // The question's grant IDs. Earlier answers that used any other grant are omitted.
+	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                     // The message limit. Default 300, maximum 500.
+	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`           // If true, returns the comments in the range instead of the posts.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3062,12 +3072,12 @@ func (x *ReadPassagesRequest) GetComments() bool {
 
 type ReadPassagesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // Of the conversation; empty for a direct one.
-	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // The oldest first.
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // The conversation's name. Empty for a direct conversation.
+	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // Oldest first.
 	LeftOut       uint32                 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
-	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"` // These are the posts of a range, and there may be comments.
-	Cost          uint32                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`           // Only in a thread: the comments that were looked at, and the people who were asked.
+	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"` // Whether the passages are posts that may have comments.
+	Cost          uint32                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`           // For a thread, the number of comments scanned plus the number of users queried.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3149,12 +3159,12 @@ type Passage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
-	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // First name of the author; empty: it has none.
-	Own           bool                   `protobuf:"varint,4,opt,name=own,proto3" json:"own,omitempty"`  // The caller has written it.
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // The author's first name, if there is one.
+	Own           bool                   `protobuf:"varint,4,opt,name=own,proto3" json:"own,omitempty"`  // Whether the caller is the author.
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
-	Thread        uint64                 `protobuf:"varint,6,opt,name=thread,proto3" json:"thread,omitempty"` // Of a comment, with the seq of its post.
+	Thread        uint64                 `protobuf:"varint,6,opt,name=thread,proto3" json:"thread,omitempty"` // For a comment, the ID of its thread. `post` is then the seq of the post.
 	Post          uint64                 `protobuf:"varint,7,opt,name=post,proto3" json:"post,omitempty"`
-	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // Of a meetup: the next ones, or else the last.
+	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // For a meetup, its upcoming dates, or its last date if all have passed.
 	Zone          string                 `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`
 	Authors       []*QuotedAuthor        `protobuf:"bytes,10,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3263,7 +3273,7 @@ func (x *Passage) GetAuthors() []*QuotedAuthor {
 
 type PassageDate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds, like the next.
+	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds, as is ends_at.
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
 	Cancelled     bool                   `protobuf:"varint,3,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3480,12 +3490,12 @@ func (x *AssistantHistoryRequest) GetQuestion() uint64 {
 type AssistantHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
-	ReplyTo       uint64                 `protobuf:"varint,2,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"` // Only in a group.
-	Turns         []*HistoryTurn         `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Only in a direct conversation; the oldest first.
+	ReplyTo       uint64                 `protobuf:"varint,2,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"` // Set only in a group.
+	Turns         []*HistoryTurn         `protobuf:"bytes,3,rep,name=turns,proto3" json:"turns,omitempty"`                     // Set only in a direct conversation. Oldest first.
 	Forwarded     []string               `protobuf:"bytes,4,rep,name=forwarded,proto3" json:"forwarded,omitempty"`             // Texts that were forwarded to the assistant since the last question.
-	Ephemeral     bool                   `protobuf:"varint,5,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`            // The question deletes itself or is protected, so the record keeps no text of it.
-	Caption       bool                   `protobuf:"varint,6,opt,name=caption,proto3" json:"caption,omitempty"`                // The question is the caption of something that the model is not shown.
-	Authors       []*QuotedAuthor        `protobuf:"bytes,7,rep,name=authors,proto3" json:"authors,omitempty"`                 // Of the forwarded texts.
+	Ephemeral     bool                   `protobuf:"varint,5,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`            // Whether the question is disappearing or protected, in which case its text is not recorded.
+	Caption       bool                   `protobuf:"varint,6,opt,name=caption,proto3" json:"caption,omitempty"`                // Whether the question is the caption of an attachment that the model cannot see.
+	Authors       []*QuotedAuthor        `protobuf:"bytes,7,rep,name=authors,proto3" json:"authors,omitempty"`                 // The authors of the forwarded texts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3574,7 +3584,7 @@ type HistoryTurn struct {
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	Answer        string                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	Grants        []uint64               `protobuf:"varint,3,rep,packed,name=grants,proto3" json:"grants,omitempty"`
-	Forwarded     bool                   `protobuf:"varint,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in AnswerReceipt, like the next.
+	Forwarded     bool                   `protobuf:"varint,4,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // Copied from the AnswerReceipt, as is `authors`.
 	Authors       []*QuotedAuthor        `protobuf:"bytes,5,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3883,8 +3893,8 @@ func (x *BeginAnswerRequest) GetQuestion() uint64 {
 
 type BeginAnswerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: the answer has ended.
-	Last          bool                   `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`       // There will be no further attempt.
+	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // The current attempt, or zero if the answer has ended.
+	Last          bool                   `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`       // Whether this is the final attempt.
 	Assistant     string                 `protobuf:"bytes,3,opt,name=assistant,proto3" json:"assistant,omitempty"`
 	Asker         string                 `protobuf:"bytes,4,opt,name=asker,proto3" json:"asker,omitempty"`
 	InGroup       bool                   `protobuf:"varint,5,opt,name=in_group,json=inGroup,proto3" json:"in_group,omitempty"`
@@ -3963,10 +3973,10 @@ type WriteAnswerRequest struct {
 	Question       uint64                 `protobuf:"varint,2,opt,name=question,proto3" json:"question,omitempty"`
 	Attempt        uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Receipt        *AnswerReceipt         `protobuf:"bytes,4,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	Offset         uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"` // Of the text, in UTF-16 units. A text with another offset than the length so far is a repetition.
+	Offset         uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"` // In UTF-16 code units. Unless it equals the current length, `text` is ignored as a duplicate.
 	Text           string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
-	Ending         Generated_Ending       `protobuf:"varint,7,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified: it goes on.
-	Care           bool                   `protobuf:"varint,8,opt,name=care,proto3" json:"care,omitempty"`                                   // The question has signs of self-harm.
+	Ending         Generated_Ending       `protobuf:"varint,7,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"` // Unspecified if more text will follow.
+	Care           bool                   `protobuf:"varint,8,opt,name=care,proto3" json:"care,omitempty"`                                   // Whether the question shows signs of self-harm.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4184,7 +4194,7 @@ func (*AbortAnswerResponse) Descriptor() ([]byte, []int) {
 type ForgetAnswersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
-	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // Seq.
+	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // The seq at which to resume.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -25,31 +25,31 @@ type AdminLogEntry_What int32
 
 const (
 	AdminLogEntry_WHAT_UNSPECIFIED   AdminLogEntry_What = 0
-	AdminLogEntry_JOINED             AdminLogEntry_What = 1 // how. Not in a channel, like LEFT: its subscribers stay anonymous.
+	AdminLogEntry_JOINED             AdminLogEntry_What = 1 // Sets `how`. Channels log neither JOINED nor LEFT, so that subscribers stay anonymous.
 	AdminLogEntry_LEFT               AdminLogEntry_What = 2
-	AdminLogEntry_REMOVED            AdminLogEntry_What = 3 // Without a ban.
-	AdminLogEntry_BANNED             AdminLogEntry_What = 4 // until
+	AdminLogEntry_REMOVED            AdminLogEntry_What = 3 // The member was removed but not banned.
+	AdminLogEntry_BANNED             AdminLogEntry_What = 4 // Sets `until`.
 	AdminLogEntry_UNBANNED           AdminLogEntry_What = 5
-	AdminLogEntry_RESTRICTED         AdminLogEntry_What = 6  // denies, until. Without denies, the restriction was lifted.
-	AdminLogEntry_RANK_CHANGED       AdminLogEntry_What = 7  // role
-	AdminLogEntry_ROLE_CREATED       AdminLogEntry_What = 8  // name, allows, denies
-	AdminLogEntry_ROLE_CHANGED       AdminLogEntry_What = 9  // name, allows, denies: as it is now.
-	AdminLogEntry_ROLE_DELETED       AdminLogEntry_What = 10 // name, allows, denies
-	AdminLogEntry_ROLE_GIVEN         AdminLogEntry_What = 11 // name
-	AdminLogEntry_ROLE_TAKEN         AdminLogEntry_What = 12 // name
-	AdminLogEntry_TITLE_SET          AdminLogEntry_What = 13 // name
-	AdminLogEntry_SETTING_CHANGED    AdminLogEntry_What = 14 // name, from, to
-	AdminLogEntry_LINK_CREATED       AdminLogEntry_What = 15 // name, until
-	AdminLogEntry_LINK_REVOKED       AdminLogEntry_What = 16 // name
+	AdminLogEntry_RESTRICTED         AdminLogEntry_What = 6  // Sets `denies` and `until`. If `denies` is empty, the restriction was lifted.
+	AdminLogEntry_RANK_CHANGED       AdminLogEntry_What = 7  // Sets `role`.
+	AdminLogEntry_ROLE_CREATED       AdminLogEntry_What = 8  // Sets `name`, `allows` and `denies`.
+	AdminLogEntry_ROLE_CHANGED       AdminLogEntry_What = 9  // Sets `name`, `allows` and `denies` to the new values.
+	AdminLogEntry_ROLE_DELETED       AdminLogEntry_What = 10 // Sets `name`, `allows` and `denies`.
+	AdminLogEntry_ROLE_GIVEN         AdminLogEntry_What = 11 // `name` is the name of the custom role.
+	AdminLogEntry_ROLE_TAKEN         AdminLogEntry_What = 12 // `name` is the name of the custom role.
+	AdminLogEntry_TITLE_SET          AdminLogEntry_What = 13 // `name` is the member's new title.
+	AdminLogEntry_SETTING_CHANGED    AdminLogEntry_What = 14 // `name` is the setting; `from` and `to` are its old and new values.
+	AdminLogEntry_LINK_CREATED       AdminLogEntry_What = 15 // Sets `name` and `until`.
+	AdminLogEntry_LINK_REVOKED       AdminLogEntry_What = 16 // `name` is the name of the invite link.
 	AdminLogEntry_REQUEST_DECLINED   AdminLogEntry_What = 17
-	AdminLogEntry_PINNED             AdminLogEntry_What = 18 // seq
-	AdminLogEntry_UNPINNED           AdminLogEntry_What = 19 // seq; 0: all.
-	AdminLogEntry_EDITED             AdminLogEntry_What = 20 // seq, before, after
-	AdminLogEntry_DELETED            AdminLogEntry_What = 21 // seq, before
-	AdminLogEntry_ALL_DELETED        AdminLogEntry_What = 22 // All messages of the person. Their texts are not kept.
-	AdminLogEntry_REPORT_DECIDED     AdminLogEntry_What = 23 // name: what was decided.
-	AdminLogEntry_COMMENT_DELETED    AdminLogEntry_What = 24 // Of the person. seq: its post. Its text is not kept.
-	AdminLogEntry_ALBUM_ITEM_REMOVED AdminLogEntry_What = 30 // seq: of the album.
+	AdminLogEntry_PINNED             AdminLogEntry_What = 18 // Sets `seq`.
+	AdminLogEntry_UNPINNED           AdminLogEntry_What = 19 // Sets `seq`, which is 0 if all messages were unpinned.
+	AdminLogEntry_EDITED             AdminLogEntry_What = 20 // Sets `seq`, `before` and `after`.
+	AdminLogEntry_DELETED            AdminLogEntry_What = 21 // Sets `seq` and `before`.
+	AdminLogEntry_ALL_DELETED        AdminLogEntry_What = 22 // All of the user's messages were deleted. Their content is not logged.
+	AdminLogEntry_REPORT_DECIDED     AdminLogEntry_What = 23 // `name` is the decision.
+	AdminLogEntry_COMMENT_DELETED    AdminLogEntry_What = 24 // `user_id` is the comment's author and `seq` is its post. The text is not logged.
+	AdminLogEntry_ALBUM_ITEM_REMOVED AdminLogEntry_What = 30 // `seq` identifies the album.
 )
 
 // Enum value maps for AdminLogEntry_What.
@@ -139,23 +139,24 @@ func (AdminLogEntry_What) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_audit_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// An AdminLogEntry is an entry of the admin log.
+// An AdminLogEntry records one action. The value of `what` determines which other fields are set.
 type AdminLogEntry struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	What   AdminLogEntry_What     `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.AdminLogEntry_What" json:"what,omitempty"`
 	At     int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                      // Unix milliseconds.
-	By     string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`                       // User id of whoever did it. Empty: the server, the app, or somebody who was erased.
-	UserId string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // To whom it was done. For a message: its author, if it shows one.
+	By     string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`                       // The user who acted. Empty for the server, the app's backend or an erased user.
+	UserId string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The affected user. For a message, this is its author, unless it is unsigned.
 	Name   string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	From   string                 `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`
 	To     string                 `protobuf:"bytes,7,opt,name=to,proto3" json:"to,omitempty"`
 	Allows []Right_Kind           `protobuf:"varint,8,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
 	Denies []Right_Kind           `protobuf:"varint,9,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
-	Until  int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: for ever.
+	Until  int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"` // The expiration time in Unix milliseconds. Zero means never.
 	Role   Role                   `protobuf:"varint,11,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
 	How    Admission_How          `protobuf:"varint,12,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"`
-	Seq    uint64                 `protobuf:"varint,13,opt,name=seq,proto3" json:"seq,omitempty"` // Of the message.
-	// Absent if the original is not kept: see originals_kept_ms in GetGroupResponse. Its files cannot be fetched.
+	Seq    uint64                 `protobuf:"varint,13,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the affected message.
+	// The message's original content, if it is retained (see `originals_kept_ms` in GetGroupResponse). Its
+	// files cannot be downloaded.
 	Before        *Content `protobuf:"bytes,14,opt,name=before,proto3" json:"before,omitempty"`
 	After         *Content `protobuf:"bytes,15,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -297,13 +298,14 @@ func (x *AdminLogEntry) GetAfter() *Content {
 	return nil
 }
 
-// An AdminLogRow is in no copy, because only moderators may see it.
+// An AdminLogRow stores an admin log entry. It is excluded from data exports because only moderators may
+// see it.
 type AdminLogRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Act           *AdminLogEntry         `protobuf:"bytes,1,opt,name=act,proto3" json:"act,omitempty"`      // Without `by`.
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // Member number.
-	Next          uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`   // Seq of the next event of the conversation.
-	Wrote         uint64                 `protobuf:"varint,4,opt,name=wrote,proto3" json:"wrote,omitempty"` // Seq of the edit that wrote `before`; 0: none.
+	Act           *AdminLogEntry         `protobuf:"bytes,1,opt,name=act,proto3" json:"act,omitempty"`      // The entry, with `by` left empty.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // The number of the member who acted.
+	Next          uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`   // The seq of the first event after the entry was written.
+	Wrote         uint64                 `protobuf:"varint,4,opt,name=wrote,proto3" json:"wrote,omitempty"` // The seq of the edit that produced `before`, or 0 if it was unedited.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,7 +368,8 @@ func (x *AdminLogRow) GetWrote() uint64 {
 	return 0
 }
 
-// AdminLogHead exists while the admin log has a timer.
+// AdminLogHead stores the number of the latest admin log entry. The row exists only while a purge is
+// scheduled.
 type AdminLogHead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Last          uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`

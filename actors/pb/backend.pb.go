@@ -157,7 +157,7 @@ type GetUserResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CreatedAt     int64                  `protobuf:"varint,1,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
 	Online        bool                   `protobuf:"varint,2,opt,name=online,proto3" json:"online,omitempty"`
-	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason; empty: they are not.
+	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason for the suspension. Empty if the user is not suspended.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -217,7 +217,7 @@ type SuspendUserRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // The person can read it.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Shown to the suspended user.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -401,7 +401,7 @@ type UserTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds, at most a day. Default: access_token_ttl.
+	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -547,7 +547,7 @@ func (x *ActAsUserRequest) GetMethod() string {
 
 type ActAsUserResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Required      string                 `protobuf:"bytes,1,opt,name=required,proto3" json:"required,omitempty"` // As in ConnectDeviceResponse.
+	Required      *ErrorInfo             `protobuf:"bytes,2,opt,name=required,proto3" json:"required,omitempty"` // The user's first unmet requirement. Absent if the user can use the server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -582,11 +582,11 @@ func (*ActAsUserResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_backend_backend_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *ActAsUserResponse) GetRequired() string {
+func (x *ActAsUserResponse) GetRequired() *ErrorInfo {
 	if x != nil {
 		return x.Required
 	}
-	return ""
+	return nil
 }
 
 type CreateKeyRequest struct {
@@ -672,7 +672,7 @@ func (*CreateKeyResponse) Descriptor() ([]byte, []int) {
 type RevokeKeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"` // For which it still works.
+	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"` // The grace period in which the key still works.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -759,7 +759,7 @@ func (*RevokeKeyResponse) Descriptor() ([]byte, []int) {
 
 type ListKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"` // Only the key with this hash; empty: all.
+	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"` // If set, only the key with this hash is returned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -845,15 +845,15 @@ func (x *ListKeysResponse) GetKeys() []*ServerKey {
 	return nil
 }
 
-// A ServerKey lets the back end of an app call methods. The key of its row is the beginning of its hash.
+// A ServerKey is an API key for an app's backend. The row key is the first 8 bytes of its hash.
 type ServerKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"` // SHA-256. The key itself is stored nowhere.
+	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"` // The SHA-256 hash of the key. The key itself is never stored.
 	Scopes        []Op_Scope             `protobuf:"varint,3,rep,packed,name=scopes,proto3,enum=kith.v1.Op_Scope" json:"scopes,omitempty"`
-	Networks      []string               `protobuf:"bytes,4,rep,name=networks,proto3" json:"networks,omitempty"`                     // From which it works; empty: all.
+	Networks      []string               `protobuf:"bytes,4,rep,name=networks,proto3" json:"networks,omitempty"`                     // The networks from which the key may be used. Empty means any.
 	CreatedAt     int64                  `protobuf:"varint,5,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`                          // Unix milliseconds; 0: for ever.
+	Until         int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`                          // When the key expires, in Unix milliseconds. Zero means never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -934,7 +934,7 @@ var File_actors_feature_backend_backend_proto protoreflect.FileDescriptor
 
 const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/backend/backend.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\",\n" +
+	"$actors/feature/backend/backend.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\",\n" +
 	"\x11CreateUserRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\".\n" +
 	"\x12CreateUserResponse\x12\x18\n" +
@@ -965,9 +965,9 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x11UserTokenResponse\x12!\n" +
 	"\faccess_token\x18\x01 \x01(\tR\vaccessToken\"*\n" +
 	"\x10ActAsUserRequest\x12\x16\n" +
-	"\x06method\x18\x01 \x01(\tR\x06method\"/\n" +
-	"\x11ActAsUserResponse\x12\x1a\n" +
-	"\brequired\x18\x01 \x01(\tR\brequired\"8\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\"I\n" +
+	"\x11ActAsUserResponse\x12.\n" +
+	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x01\x10\x02\"8\n" +
 	"\x10CreateKeyRequest\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.kith.v1.ServerKeyR\x03key\"\x13\n" +
 	"\x11CreateKeyResponse\"@\n" +
@@ -1033,35 +1033,37 @@ var file_actors_feature_backend_backend_proto_goTypes = []any{
 	(*ListKeysRequest)(nil),       // 16: kith.v1.ListKeysRequest
 	(*ListKeysResponse)(nil),      // 17: kith.v1.ListKeysResponse
 	(*ServerKey)(nil),             // 18: kith.v1.ServerKey
-	(Op_Scope)(0),                 // 19: kith.v1.Op.Scope
+	(*ErrorInfo)(nil),             // 19: kith.v1.ErrorInfo
+	(Op_Scope)(0),                 // 20: kith.v1.Op.Scope
 }
 var file_actors_feature_backend_backend_proto_depIdxs = []int32{
-	18, // 0: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
-	18, // 1: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
-	19, // 2: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
-	0,  // 3: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
-	2,  // 4: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
-	4,  // 5: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
-	6,  // 6: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
-	8,  // 7: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
-	10, // 8: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
-	12, // 9: kith.v1.Keys.Create:input_type -> kith.v1.CreateKeyRequest
-	14, // 10: kith.v1.Keys.Revoke:input_type -> kith.v1.RevokeKeyRequest
-	16, // 11: kith.v1.Keys.List:input_type -> kith.v1.ListKeysRequest
-	1,  // 12: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
-	3,  // 13: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
-	5,  // 14: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
-	7,  // 15: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
-	9,  // 16: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
-	11, // 17: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
-	13, // 18: kith.v1.Keys.Create:output_type -> kith.v1.CreateKeyResponse
-	15, // 19: kith.v1.Keys.Revoke:output_type -> kith.v1.RevokeKeyResponse
-	17, // 20: kith.v1.Keys.List:output_type -> kith.v1.ListKeysResponse
-	12, // [12:21] is the sub-list for method output_type
-	3,  // [3:12] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	19, // 0: kith.v1.ActAsUserResponse.required:type_name -> kith.v1.ErrorInfo
+	18, // 1: kith.v1.CreateKeyRequest.key:type_name -> kith.v1.ServerKey
+	18, // 2: kith.v1.ListKeysResponse.keys:type_name -> kith.v1.ServerKey
+	20, // 3: kith.v1.ServerKey.scopes:type_name -> kith.v1.Op.Scope
+	0,  // 4: kith.v1.Users.Create:input_type -> kith.v1.CreateUserRequest
+	2,  // 5: kith.v1.Users.Get:input_type -> kith.v1.GetUserRequest
+	4,  // 6: kith.v1.Users.Suspend:input_type -> kith.v1.SuspendUserRequest
+	6,  // 7: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
+	8,  // 8: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
+	10, // 9: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
+	12, // 10: kith.v1.Keys.Create:input_type -> kith.v1.CreateKeyRequest
+	14, // 11: kith.v1.Keys.Revoke:input_type -> kith.v1.RevokeKeyRequest
+	16, // 12: kith.v1.Keys.List:input_type -> kith.v1.ListKeysRequest
+	1,  // 13: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
+	3,  // 14: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
+	5,  // 15: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
+	7,  // 16: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
+	9,  // 17: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
+	11, // 18: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
+	13, // 19: kith.v1.Keys.Create:output_type -> kith.v1.CreateKeyResponse
+	15, // 20: kith.v1.Keys.Revoke:output_type -> kith.v1.RevokeKeyResponse
+	17, // 21: kith.v1.Keys.List:output_type -> kith.v1.ListKeysResponse
+	13, // [13:22] is the sub-list for method output_type
+	4,  // [4:13] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_backend_backend_proto_init() }
@@ -1069,6 +1071,7 @@ func file_actors_feature_backend_backend_proto_init() {
 	if File_actors_feature_backend_backend_proto != nil {
 		return
 	}
+	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -26,8 +26,8 @@ type SetFavouriteRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	On             bool                   `protobuf:"varint,4,opt,name=on,proto3" json:"on,omitempty"`        // false: remove it.
-	Folder         string                 `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"` // Up to 32 characters; empty: none.
+	On             bool                   `protobuf:"varint,4,opt,name=on,proto3" json:"on,omitempty"`        // True adds or moves the favorite, and false removes it.
+	Folder         string                 `protobuf:"bytes,5,opt,name=folder,proto3" json:"folder,omitempty"` // An optional folder name of up to 32 characters.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -216,7 +216,7 @@ func (x *ListFavouritesResponse) GetFavourites() []*Favourite {
 type RecordBrowsingRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of a post; 0: the tribe or the page itself.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the post, or zero for the tribe or page itself.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -573,7 +573,8 @@ func (*DeleteBrowsedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{11}
 }
 
-// FavouritesChanged tells the user's devices to list their favourites again.
+// FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+// Favourites.List to get the new state.
 type FavouritesChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -610,7 +611,7 @@ func (*FavouritesChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_browsing_browsing_proto_rawDescGZIP(), []int{12}
 }
 
-// A Favourite is a post that the user wants to find again.
+// A Favourite is a reference to a post that the user has saved.
 type Favourite struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -679,12 +680,12 @@ func (x *Favourite) GetFolder() string {
 	return ""
 }
 
-// BrowsingRecord is a post or a tribe that the user has looked at.
+// A BrowsingRecord is a reference to a post or tribe that the user has viewed.
 type BrowsingRecord struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // 0: the tribe or the page itself.
-	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds; the last time.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the post, or zero for the tribe or page itself.
+	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`   // The time of the most recent view, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -740,7 +741,7 @@ func (x *BrowsingRecord) GetAt() int64 {
 	return 0
 }
 
-// BrowsingPaused says that nothing is recorded.
+// The BrowsingPaused row exists while the user's history is paused.
 type BrowsingPaused struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.

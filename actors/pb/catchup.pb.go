@@ -27,15 +27,15 @@ const (
 	Highlight_REASON_UNSPECIFIED Highlight_Reason = 0
 	Highlight_MENTIONS_YOU       Highlight_Reason = 1
 	Highlight_REPLIES_TO_YOU     Highlight_Reason = 2
-	Highlight_PINNED             Highlight_Reason = 3 // During the stretch. The message may be older.
-	Highlight_MEETUP             Highlight_Reason = 4 // It announces one that is not over.
+	Highlight_PINNED             Highlight_Reason = 3 // The message was pinned within the range, though it may be older.
+	Highlight_MEETUP             Highlight_Reason = 4 // The message announces a meetup that has not ended.
 	Highlight_POLL               Highlight_Reason = 5
-	Highlight_UNANSWERED         Highlight_Reason = 6 // A question to which nobody has replied.
-	Highlight_DISCUSSED          Highlight_Reason = 7 // It has several replies or comments.
-	Highlight_LIKED              Highlight_Reason = 8 // It has several reactions.
+	Highlight_UNANSWERED         Highlight_Reason = 6 // The message is a question with no replies.
+	Highlight_DISCUSSED          Highlight_Reason = 7 // The message has at least 2 replies or comments.
+	Highlight_LIKED              Highlight_Reason = 8 // The message has at least 2 reactions.
 	Highlight_NAMES_A_TIME       Highlight_Reason = 9
-	Highlight_ON_TOPIC           Highlight_Reason = 10 // It has words of `topics`.
-	Highlight_LATEST             Highlight_Reason = 11 // Nothing stands out, and it is among the last.
+	Highlight_ON_TOPIC           Highlight_Reason = 10 // The message contains at least 2 words from `topics`.
+	Highlight_LATEST             Highlight_Reason = 11 // A recent message, added because there were too few highlights.
 )
 
 // Enum value maps for Highlight_Reason.
@@ -100,10 +100,12 @@ func (Highlight_Reason) EnumDescriptor() ([]byte, []int) {
 type MissedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	// The stretch begins at this seq, or at the time `since`, in Unix milliseconds. With neither, it is what is unread.
-	From          uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	// The seq at which the range starts. If neither `from` nor `since` is set, the range starts at the first
+	// unread message.
+	From uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	// The time at which the range starts, in Unix milliseconds. Cannot be combined with `from`.
 	Since         int64  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
-	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // Of highlights. The default is 7, the maximum 20.
+	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // The number of highlights to return. Default 7, maximum 20.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -166,17 +168,19 @@ func (x *MissedRequest) GetLimit() uint32 {
 	return 0
 }
 
-// MissedResponse is about the messages of others in a stretch, without those of people whom the caller has blocked.
+// MissedResponse summarizes a range of messages, excluding the caller's own messages and messages from
+// users the caller has blocked.
 type MissedResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Messages       uint32                 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"` // How many were looked at.
-	// The stretch is longer than 500 messages, 200 posts or a megabyte. Of the earlier ones, only mentions and pins were looked at.
+	Messages       uint32                 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"` // The number of messages analyzed.
+	// Whether the range exceeds 500 messages, 200 posts or 1 MiB. If so, the older part was searched only
+	// for mentions and pins.
 	Partial       bool            `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
-	Since         int64           `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`          // Time of the first one that was looked at, in Unix milliseconds.
-	Highlights    []*Highlight    `protobuf:"bytes,5,rep,name=highlights,proto3" json:"highlights,omitempty"` // The most important first.
-	Writers       []*MissedWriter `protobuf:"bytes,6,rep,name=writers,proto3" json:"writers,omitempty"`       // Up to eight, by their number of messages.
-	Topics        []string        `protobuf:"bytes,7,rep,name=topics,proto3" json:"topics,omitempty"`         // Up to five words that several messages have, the most frequent first.
+	Since         int64           `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`          // The time of the oldest message analyzed, in Unix milliseconds.
+	Highlights    []*Highlight    `protobuf:"bytes,5,rep,name=highlights,proto3" json:"highlights,omitempty"` // Most important first.
+	Writers       []*MissedWriter `protobuf:"bytes,6,rep,name=writers,proto3" json:"writers,omitempty"`       // Up to 8 authors, most active first.
+	Topics        []string        `protobuf:"bytes,7,rep,name=topics,proto3" json:"topics,omitempty"`         // Up to 5 words that occur in several messages, most frequent first.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -260,11 +264,11 @@ func (x *MissedResponse) GetTopics() []string {
 	return nil
 }
 
-// A Highlight is a message with the reasons for which it was picked.
+// A Highlight is a selected message and the reasons why it was selected.
 type Highlight struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Quote         *Quote                 `protobuf:"bytes,1,opt,name=quote,proto3" json:"quote,omitempty"`
-	Reasons       []Highlight_Reason     `protobuf:"varint,2,rep,packed,name=reasons,proto3,enum=kith.v1.Highlight_Reason" json:"reasons,omitempty"` // In the order of their numbers.
+	Reasons       []Highlight_Reason     `protobuf:"varint,2,rep,packed,name=reasons,proto3,enum=kith.v1.Highlight_Reason" json:"reasons,omitempty"` // Sorted by enum value.
 	Replies       uint32                 `protobuf:"varint,3,opt,name=replies,proto3" json:"replies,omitempty"`
 	Reactions     uint32                 `protobuf:"varint,4,opt,name=reactions,proto3" json:"reactions,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -420,7 +424,7 @@ func (*MissedOverviewRequest) Descriptor() ([]byte, []int) {
 type MissedOverviewResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dialogs       []*MissedResponse      `protobuf:"bytes,1,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
-	Others        uint32                 `protobuf:"varint,2,opt,name=others,proto3" json:"others,omitempty"` // So many more dialogs have unread messages.
+	Others        uint32                 `protobuf:"varint,2,opt,name=others,proto3" json:"others,omitempty"` // The number of unread chats that did not fit in the overview.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

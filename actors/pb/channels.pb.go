@@ -21,14 +21,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// CreateChannelRequest must have a request_id: the id of the channel is computed from it.
+// CreateChannelRequest requires a `request_id`, from which the channel's ID is derived.
 type CreateChannelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
-	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Anybody may subscribe, and can find it (see Discovery) if its owner is an adult.
-	Signatures    bool                   `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"` // Posts show who wrote them.
+	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery.
+	Signatures    bool                   `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"` // Shows the author on each post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,8 +142,7 @@ func (x *CreateChannelResponse) GetConversationId() uint64 {
 	return 0
 }
 
-// ChangeChannelRequest changes only the fields that are set. A change of `signatures` applies
-// to new posts; existing posts stay as they are.
+// ChangeChannelRequest changes only the fields that are set. Changing `signatures` affects only new posts.
 type ChangeChannelRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -240,9 +239,8 @@ func (*ChangeChannelResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{3}
 }
 
-// ViewRequest counts the caller as a viewer of every post up to seq, starting after the last
-// post that they viewed or from when they subscribed. Each person is counted once for each
-// post.
+// ViewRequest adds one view to each post up to `seq` that the caller has not viewed yet. Posts from before
+// the caller subscribed are not counted.
 type ViewRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -342,7 +340,7 @@ func (*ViewResponse) Descriptor() ([]byte, []int) {
 type ViewsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Seqs of at most 100 posts, which must be near each other.
+	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // The seqs of 1 to 100 posts. The lowest and highest can differ by at most 1,024.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -391,7 +389,7 @@ func (x *ViewsRequest) GetSeqs() []uint64 {
 	return nil
 }
 
-// ViewsResponse leaves out seqs that are not posts that the caller may see.
+// ViewsResponse contains entries only for posts that exist and are visible to the caller.
 type ViewsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Posts         []*PostViews           `protobuf:"bytes,1,rep,name=posts,proto3" json:"posts,omitempty"`
@@ -533,8 +531,8 @@ func (x *ChannelCreated) GetName() string {
 	return ""
 }
 
-// SubscriberLeft is sent when a subscriber has left or was removed. It does not name them. It
-// is the last event that they receive.
+// SubscriberLeft is sent when a subscriber leaves or is removed. It does not identify the subscriber, and
+// is the last event they receive from the channel.
 type SubscriberLeft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -571,8 +569,7 @@ func (*SubscriberLeft) Descriptor() ([]byte, []int) {
 	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{10}
 }
 
-// AdminsChanged is sent when somebody has become an admin or the owner, or no longer is.
-// Groups.Members returns the current admins.
+// AdminsChanged is sent when a channel's owner or admins change. Call Groups.Members for the current list.
 type AdminsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -609,7 +606,8 @@ func (*AdminsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_channels_channels_proto_rawDescGZIP(), []int{11}
 }
 
-// ChannelChanged contains all settings that only channels have, after a change.
+// ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
+// values.
 type ChannelChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signatures    bool                   `protobuf:"varint,1,opt,name=signatures,proto3" json:"signatures,omitempty"`
@@ -699,10 +697,9 @@ func (x *ViewPosition) GetSeq() uint64 {
 	return 0
 }
 
-// A ViewChange is the number of subscribers who have viewed up to this place, minus the number
-// whose views begin there. The number of views of a post is the sum of all changes from the
-// post on. A place of level 0 is a seq; a place of each higher level is a range of 256 places
-// of the level below.
+// A ViewChange is a view count delta: the number of subscribers whose viewed range ends at this position,
+// minus the number whose range starts after it. A post's view count is the sum of the deltas at or after
+// its seq. At level 0, `place` is a seq. At each higher level, it covers 256 positions of the level below.
 type ViewChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	By            int64                  `protobuf:"zigzag64,1,opt,name=by,proto3" json:"by,omitempty"`

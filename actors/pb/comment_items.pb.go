@@ -21,21 +21,23 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A CommentItem is a comment as one reader sees it.
+// A CommentItem is a comment as the caller sees it.
 type CommentItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // In the thread.
+	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The comment's seq in the thread.
 	At    int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	By    string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`    // User id of the author.
-	// Absent, like `at` and `by`, if the comment was deleted or the caller may not read it, but it has replies.
-	Content       *Content   `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
-	EditedAt      int64      `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
-	Parent        uint64     `protobuf:"varint,6,opt,name=parent,proto3" json:"parent,omitempty"`                     // Seq of the comment under which it stands; 0: it stands under the post.
-	Answers       string     `protobuf:"bytes,7,opt,name=answers,proto3" json:"answers,omitempty"`                    // User id of the person to whose comment it replies, if the caller may read that.
-	Replies       uint32     `protobuf:"varint,8,opt,name=replies,proto3" json:"replies,omitempty"`                   // Their number, with those that the caller may not read.
-	Likes         uint32     `protobuf:"varint,9,opt,name=likes,proto3" json:"likes,omitempty"`
-	Liked         bool       `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"`        // By the caller.
-	Forwarded     *Forwarded `protobuf:"bytes,11,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in MessageSent, like the next. Clients must show both.
+	// The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
+	// without `content`, `at` or `by`.
+	Content   *Content   `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	EditedAt  int64      `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
+	Parent    uint64     `protobuf:"varint,6,opt,name=parent,proto3" json:"parent,omitempty"`                     // The seq of the top-level comment that this reply belongs to. Zero for a top-level comment.
+	Answers   string     `protobuf:"bytes,7,opt,name=answers,proto3" json:"answers,omitempty"`                    // The ID of the user being replied to. Empty if the caller cannot read their comment.
+	Replies   uint32     `protobuf:"varint,8,opt,name=replies,proto3" json:"replies,omitempty"`                   // The number of replies, including replies hidden from the caller.
+	Likes     uint32     `protobuf:"varint,9,opt,name=likes,proto3" json:"likes,omitempty"`
+	Liked     bool       `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"`        // Whether the caller liked the comment.
+	Forwarded *Forwarded `protobuf:"bytes,11,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // See MessageSent.forwarded. Clients must display it.
+	// See MessageSent.generated. Clients must display it.
 	Generated     *Generated `protobuf:"bytes,12,opt,name=generated,proto3" json:"generated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -155,15 +157,16 @@ func (x *CommentItem) GetGenerated() *Generated {
 	return nil
 }
 
-// ListCommentsResponse may contain fewer comments than the limit, or none. Only an empty cursor means that there are no more.
+// ListCommentsResponse is a page of comments. A page can be short or empty; keep paging until `cursor` is
+// empty.
 type ListCommentsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Comments      []*CommentItem         `protobuf:"bytes,1,rep,name=comments,proto3" json:"comments,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	ThreadId      uint64                 `protobuf:"varint,3,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // 0: there are no comments; see Open.
-	Total         uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`                       // Comments and replies in the thread.
-	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`                    // Why the caller cannot write a comment; empty: they can.
-	Deletes       bool                   `protobuf:"varint,6,opt,name=deletes,proto3" json:"deletes,omitempty"`                   // The caller may delete the comments of others.
+	ThreadId      uint64                 `protobuf:"varint,3,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"`            // The thread's conversation ID. Zero if there are no comments; call Open to get it.
+	Total         uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`                                  // The number of comments in the thread, including replies.
+	CommentError  *ErrorInfo             `protobuf:"bytes,7,opt,name=comment_error,json=commentError,proto3" json:"comment_error,omitempty"` // Why the caller cannot comment. Absent if commenting is allowed.
+	Deletes       bool                   `protobuf:"varint,6,opt,name=deletes,proto3" json:"deletes,omitempty"`                              // Whether the caller can delete other users' comments.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,11 +229,11 @@ func (x *ListCommentsResponse) GetTotal() uint32 {
 	return 0
 }
 
-func (x *ListCommentsResponse) GetRefusal() string {
+func (x *ListCommentsResponse) GetCommentError() *ErrorInfo {
 	if x != nil {
-		return x.Refusal
+		return x.CommentError
 	}
-	return ""
+	return nil
 }
 
 func (x *ListCommentsResponse) GetDeletes() bool {
@@ -240,17 +243,17 @@ func (x *ListCommentsResponse) GetDeletes() bool {
 	return false
 }
 
-// A Thread counts its comments, and knows when its subscribers have last heard of them.
+// A Thread stores a thread's comment count and the state that throttles its signals and notices.
 type Thread struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Total         uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
-	AnnouncedAt   int64                  `protobuf:"varint,2,opt,name=announced_at,json=announcedAt,proto3" json:"announced_at,omitempty"` // Unix milliseconds.
-	Due           bool                   `protobuf:"varint,3,opt,name=due,proto3" json:"due,omitempty"`                                    // A timer will announce what has happened since.
-	Minute        int64                  `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"`                              // Since 1970: the one in which `changes` happened.
+	AnnouncedAt   int64                  `protobuf:"varint,2,opt,name=announced_at,json=announcedAt,proto3" json:"announced_at,omitempty"` // When Commented was last sent, in Unix milliseconds.
+	Due           bool                   `protobuf:"varint,3,opt,name=due,proto3" json:"due,omitempty"`                                    // Whether a timer is set to send the next Commented signal.
+	Minute        int64                  `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"`                              // The minute that `changes` covers, in minutes since the Unix epoch.
 	Changes       uint32                 `protobuf:"varint,5,opt,name=changes,proto3" json:"changes,omitempty"`
-	ChangesBefore uint32                 `protobuf:"varint,6,opt,name=changes_before,json=changesBefore,proto3" json:"changes_before,omitempty"` // In the minute before.
-	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"`                                  // Of the tribe or the page, at the last comment.
-	NotifiedAt    int64                  `protobuf:"varint,8,opt,name=notified_at,json=notifiedAt,proto3" json:"notified_at,omitempty"`          // When the author of the post was last told of a comment, in Unix milliseconds.
+	ChangesBefore uint32                 `protobuf:"varint,6,opt,name=changes_before,json=changesBefore,proto3" json:"changes_before,omitempty"` // The number of changes in the previous minute.
+	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"`                                  // The member count of the tribe or page at the time of the last comment.
+	NotifiedAt    int64                  `protobuf:"varint,8,opt,name=notified_at,json=notifiedAt,proto3" json:"notified_at,omitempty"`          // When the post's author was last notified of a comment, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -341,14 +344,15 @@ func (x *Thread) GetNotifiedAt() int64 {
 	return 0
 }
 
-// A Comment says where a comment stands. One that was deleted keeps its row while it has replies.
+// A Comment stores a comment's parent and counters. A deleted comment keeps its row as long as it has
+// replies.
 type Comment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Parent        uint64                 `protobuf:"varint,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	Replies       uint32                 `protobuf:"varint,2,opt,name=replies,proto3" json:"replies,omitempty"`
 	Likes         uint32                 `protobuf:"varint,3,opt,name=likes,proto3" json:"likes,omitempty"`
 	Gone          bool                   `protobuf:"varint,4,opt,name=gone,proto3" json:"gone,omitempty"`
-	Widened       uint32                 `protobuf:"varint,5,opt,name=widened,proto3" json:"widened,omitempty"` // That of the post's settings, when the comment was allowed.
+	Widened       uint32                 `protobuf:"varint,5,opt,name=widened,proto3" json:"widened,omitempty"` // The value of PostSettings.widened when the comment was accepted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -422,7 +426,7 @@ var File_actors_feature_comments_comment_items_proto protoreflect.FileDescriptor
 
 const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
 	"\n" +
-	"+actors/feature/comments/comment_items.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe4\x02\n" +
+	"+actors/feature/comments/comment_items.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xe4\x02\n" +
 	"\vCommentItem\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x0e\n" +
@@ -436,14 +440,14 @@ const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
 	"\x05liked\x18\n" +
 	" \x01(\bR\x05liked\x120\n" +
 	"\tforwarded\x18\v \x01(\v2\x12.kith.v1.ForwardedR\tforwarded\x120\n" +
-	"\tgenerated\x18\f \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"\xc7\x01\n" +
+	"\tgenerated\x18\f \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\"\xec\x01\n" +
 	"\x14ListCommentsResponse\x120\n" +
 	"\bcomments\x18\x01 \x03(\v2\x14.kith.v1.CommentItemR\bcomments\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x1b\n" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\rR\x05total\x12\x18\n" +
-	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletes\"\xb8\x02\n" +
+	"\x05total\x18\x04 \x01(\rR\x05total\x127\n" +
+	"\rcomment_error\x18\a \x01(\v2\x12.kith.v1.ErrorInfoR\fcommentError\x12\x18\n" +
+	"\adeletes\x18\x06 \x01(\bR\adeletesJ\x04\b\x05\x10\x06\"\xb8\x02\n" +
 	"\x06Thread\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12!\n" +
 	"\fannounced_at\x18\x02 \x01(\x03R\vannouncedAt\x12\x10\n" +
@@ -482,17 +486,19 @@ var file_actors_feature_comments_comment_items_proto_goTypes = []any{
 	(*Content)(nil),              // 4: kith.v1.Content
 	(*Forwarded)(nil),            // 5: kith.v1.Forwarded
 	(*Generated)(nil),            // 6: kith.v1.Generated
+	(*ErrorInfo)(nil),            // 7: kith.v1.ErrorInfo
 }
 var file_actors_feature_comments_comment_items_proto_depIdxs = []int32{
 	4, // 0: kith.v1.CommentItem.content:type_name -> kith.v1.Content
 	5, // 1: kith.v1.CommentItem.forwarded:type_name -> kith.v1.Forwarded
 	6, // 2: kith.v1.CommentItem.generated:type_name -> kith.v1.Generated
 	0, // 3: kith.v1.ListCommentsResponse.comments:type_name -> kith.v1.CommentItem
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	7, // 4: kith.v1.ListCommentsResponse.comment_error:type_name -> kith.v1.ErrorInfo
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_comments_comment_items_proto_init() }
@@ -501,6 +507,7 @@ func file_actors_feature_comments_comment_items_proto_init() {
 		return
 	}
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

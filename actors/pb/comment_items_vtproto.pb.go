@@ -55,7 +55,7 @@ func (m *ListCommentsResponse) CloneVT() *ListCommentsResponse {
 	r.Cursor = m.Cursor
 	r.ThreadId = m.ThreadId
 	r.Total = m.Total
-	r.Refusal = m.Refusal
+	r.CommentError = m.CommentError.CloneVT()
 	r.Deletes = m.Deletes
 	if rhs := m.Comments; rhs != nil {
 		tmpContainer := make([]*CommentItem, len(rhs))
@@ -267,6 +267,16 @@ func (m *ListCommentsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CommentError != nil {
+		size, err := m.CommentError.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x3a
+	}
 	if m.Deletes {
 		i--
 		if m.Deletes {
@@ -276,13 +286,6 @@ func (m *ListCommentsResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		}
 		i--
 		dAtA[i] = 0x30
-	}
-	if len(m.Refusal) > 0 {
-		i -= len(m.Refusal)
-		copy(dAtA[i:], m.Refusal)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Refusal)))
-		i--
-		dAtA[i] = 0x2a
 	}
 	if m.Total != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Total))
@@ -530,12 +533,12 @@ func (m *ListCommentsResponse) SizeVT() (n int) {
 	if m.Total != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Total))
 	}
-	l = len(m.Refusal)
-	if l > 0 {
-		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-	}
 	if m.Deletes {
 		n += 2
+	}
+	if m.CommentError != nil {
+		l = m.CommentError.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1090,38 +1093,6 @@ func (m *ListCommentsResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
-		case 5:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Refusal", wireType)
-			}
-			var stringLen uint64
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + intStringLen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.Refusal = string(dAtA[iNdEx:postIndex])
-			iNdEx = postIndex
 		case 6:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Deletes", wireType)
@@ -1142,6 +1113,42 @@ func (m *ListCommentsResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Deletes = bool(v != 0)
+		case 7:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CommentError", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.CommentError == nil {
+				m.CommentError = &ErrorInfo{}
+			}
+			if err := m.CommentError.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -24,10 +24,10 @@ const (
 type ListCommentsRequest_Order int32
 
 const (
-	ListCommentsRequest_ORDER_UNSPECIFIED ListCommentsRequest_Order = 0 // OLDEST.
+	ListCommentsRequest_ORDER_UNSPECIFIED ListCommentsRequest_Order = 0 // Defaults to OLDEST.
 	ListCommentsRequest_OLDEST            ListCommentsRequest_Order = 1
 	ListCommentsRequest_LATEST            ListCommentsRequest_Order = 2
-	ListCommentsRequest_HOT               ListCommentsRequest_Order = 3 // By the number of likes and replies. Replies come as with OLDEST.
+	ListCommentsRequest_HOT               ListCommentsRequest_Order = 3 // Most likes and replies first. Lists of replies are sorted as with OLDEST.
 )
 
 // Enum value maps for ListCommentsRequest_Order.
@@ -169,18 +169,19 @@ func (x *OpenThreadResponse) GetConversationId() uint64 {
 	return 0
 }
 
-// ListCommentsRequest selects comments in pages. New comments do not shift the pages. In the order HOT, a comment
-// that gets a like or a reply meanwhile can be missed or repeated.
+// ListCommentsRequest selects a page of comments. New comments do not shift later pages. With HOT, a
+// comment that receives a like or reply between requests can be skipped or repeated.
 type ListCommentsRequest struct {
 	state          protoimpl.MessageState    `protogen:"open.v1"`
 	ConversationId uint64                    `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
 	Seq            uint64                    `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Of the post.
-	Parent         uint64                    `protobuf:"varint,3,opt,name=parent,proto3" json:"parent,omitempty"`                                       // List the replies to this comment instead.
+	Parent         uint64                    `protobuf:"varint,3,opt,name=parent,proto3" json:"parent,omitempty"`                                       // If set, lists the replies to the comment with this seq.
 	Order          ListCommentsRequest_Order `protobuf:"varint,4,opt,name=order,proto3,enum=kith.v1.ListCommentsRequest_Order" json:"order,omitempty"`
 	Cursor         string                    `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
 	Limit          uint32                    `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default, and 100 the maximum.
-	// Seq of a comment, for a link to it. With OLDEST and without a cursor, the page begins with this comment, or with the one under
-	// which it stands. It is ignored if the caller cannot read that comment.
+	// The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
+	// starts at its top-level comment. Applies only with OLDEST and no cursor, and is ignored if the caller
+	// cannot read the comment.
 	From          uint64 `protobuf:"varint,7,opt,name=from,proto3" json:"from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -372,7 +373,7 @@ func (x *ThreadSummaryResponse) GetLatest() []*CommentItem {
 type ThreadStartedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Commented     bool                   `protobuf:"varint,2,opt,name=commented,proto3" json:"commented,omitempty"` // It has got a comment; false: it was only opened.
+	Commented     bool                   `protobuf:"varint,2,opt,name=commented,proto3" json:"commented,omitempty"` // True if the thread received a comment, false if it was only opened.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -628,7 +629,7 @@ func (*EndThreadsResponse) Descriptor() ([]byte, []int) {
 type ClearThreadsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`     // User number.
-	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Seq of a post.
+	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Continue with the posts before this seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -796,7 +797,7 @@ func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
 type CommentDeletedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the post.
-	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // Number of the comment's author.
+	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // The user number of the comment's author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1044,7 +1045,7 @@ func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
 type RetractNoticesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // Of the post.
-	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"` // 0: all comments, but only for those of the members who cannot read the post.
+	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"` // The comment's seq. Zero means all comments, but only for members who lost access to the post.
 	Members       []uint32               `protobuf:"varint,3,rep,packed,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1225,7 +1226,7 @@ func (*RetractNoticesPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{24}
 }
 
-// ThreadOpened is the first event of a thread. Nobody receives it.
+// ThreadOpened is the first event of a thread. It is not delivered to clients.
 type ThreadOpened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1262,12 +1263,13 @@ func (*ThreadOpened) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{25}
 }
 
-// Commented says that comments were written, edited or deleted. A thread sends it at most once a second.
+// Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
+// second.
 type Commented struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Total uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"` // Comments and replies in the thread.
-	// So much happens, or so many may be reading, that clients should not load the comments by themselves: say how many
-	// are new, and load them when the person asks.
+	Total uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"` // The number of comments in the thread, including replies.
+	// Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
+	// the number of new comments and load them only when the user asks.
 	Busy          bool `protobuf:"varint,2,opt,name=busy,proto3" json:"busy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1317,8 +1319,9 @@ func (x *Commented) GetBusy() bool {
 	return false
 }
 
-// A ListedComment is an entry of a list. List 0 has the comments under the post by time, and list 1 by their heat: the
-// rank falls with each like and reply. Each other list has the replies to the comment with its seq.
+// A ListedComment is an entry in one of a thread's sorted lists. List 0 sorts top-level comments by time.
+// List 1 sorts them by popularity: `rank` decreases with each like or reply. Any other list N contains the
+// replies to the comment with seq N.
 type ListedComment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1355,7 +1358,7 @@ func (*ListedComment) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{27}
 }
 
-// A DiscussedPost has a thread.
+// A DiscussedPost marks a post that has a thread, even an empty one.
 type DiscussedPost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1392,7 +1395,8 @@ func (*DiscussedPost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{28}
 }
 
-// A CommentedPost has had a comment. Readers look at these, because an empty thread would say that somebody has opened its post.
+// A CommentedPost marks a post that has received a comment. Queries use it instead of DiscussedPost,
+// because an empty thread would reveal that a user opened the post.
 type CommentedPost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1429,10 +1433,10 @@ func (*CommentedPost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_comments_comments_proto_rawDescGZIP(), []int{29}
 }
 
-// NoticeRecipients has those who were told of a post or a comment.
+// NoticeRecipients lists the members who were notified about a post or comment.
 type NoticeRecipients struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"` // Their numbers in the tribe or the page, also if the row is in a thread.
+	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"` // Member numbers in the tribe or page, even if the row is stored in a thread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -25,8 +25,7 @@ type GiveConsentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Purpose   string                 `protobuf:"bytes,2,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// The version of the text that the person has read: that of ConsentItem. Another version than
-	// the current one is refused, because they have to read the current text first.
+	// The version of the text that the user was shown, from ConsentItem. It must be the current version.
 	Version       uint32 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -289,11 +288,11 @@ func (x *ListConsentsResponse) GetConsents() []*ConsentItem {
 
 type ConsentItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`  // "contacts". Apps with texts in other languages find them by this name.
-	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`      // What the data is used for, in English, to be read after "We use your data".
-	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // Of this text.
-	Given         bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // False also if the person has agreed to an earlier version only, or if somebody else gets the data now.
-	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`           // When the person last gave or withdrew it, in Unix milliseconds; 0: never.
+	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`  // A stable name, such as "contacts". Apps can use it to look up translations.
+	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`      // English text that completes the sentence "We use your data …".
+	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // The version of the `about` text.
+	Given         bool                   `protobuf:"varint,4,opt,name=given,proto3" json:"given,omitempty"`     // True if the user has consented to the current version and the current data recipients.
+	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`           // When consent was last given or withdrawn, in Unix milliseconds. Zero means never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -365,7 +364,7 @@ func (x *ConsentItem) GetAt() int64 {
 
 type ConsentHistoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"` // Or "terms": the versions of the terms that the caller has accepted.
+	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"` // A purpose name, or "terms" for the versions of the terms that the caller accepted.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // From the previous page; empty: the first page.
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`    // 0: as many as the server allows.
 	unknownFields protoimpl.UnknownFields
@@ -477,11 +476,11 @@ func (x *ConsentHistoryResponse) GetCursor() string {
 
 type ConsentEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Given         bool                   `protobuf:"varint,1,opt,name=given,proto3" json:"given,omitempty"` // False: withdrawn.
+	Given         bool                   `protobuf:"varint,1,opt,name=given,proto3" json:"given,omitempty"` // False for a withdrawal.
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                            // Unix milliseconds.
-	DeviceId      string                 `protobuf:"bytes,4,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty: a guardian has withdrawn it.
-	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`             // Who got the data then, for a purpose that names them: assistants, translation, transcription.
+	DeviceId      string                 `protobuf:"bytes,4,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty if a guardian withdrew the consent.
+	Recipients    []string               `protobuf:"bytes,5,rep,name=recipients,proto3" json:"recipients,omitempty"`             // Who received the data at the time. Set for assistants, translation and transcription.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -551,7 +550,7 @@ func (x *ConsentEntry) GetRecipients() []string {
 	return nil
 }
 
-// ConsentGiven is sent when the user has agreed to a purpose.
+// ConsentGiven is sent to a user's devices when the user consents to a purpose.
 type ConsentGiven struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
@@ -596,8 +595,8 @@ func (x *ConsentGiven) GetPurpose() string {
 	return ""
 }
 
-// ConsentWithdrawn says that the data of a purpose must not be used any more. The feature that
-// used it deletes it in the same step, with entity.After.
+// ConsentWithdrawn is sent to a user's devices when a consent is withdrawn. The server stops using the
+// data for that purpose and deletes it.
 type ConsentWithdrawn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
@@ -642,11 +641,11 @@ func (x *ConsentWithdrawn) GetPurpose() string {
 	return ""
 }
 
-// A Consent is an entry of the ledger, to which entries are only added. `room` in the key is the
-// number of entries that can still follow, so the latest entry of a purpose is its first row.
+// A Consent is an entry in the append-only consent ledger. The key's `room` counts down with each entry,
+// so a purpose's newest entry sorts first.
 type Consent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Given         bool                   `protobuf:"varint,1,opt,name=given,proto3" json:"given,omitempty"` // False: withdrawn.
+	Given         bool                   `protobuf:"varint,1,opt,name=given,proto3" json:"given,omitempty"` // False for a withdrawal.
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Device        string                 `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`

@@ -25,7 +25,7 @@ type SaveContactRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// At least one of the names must not be empty.
+	// At least one of `first_name` and `last_name` is required.
 	FirstName     string `protobuf:"bytes,3,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string `protobuf:"bytes,4,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -268,7 +268,7 @@ func (x *ListContactsRequest) GetLimit() uint32 {
 
 type ListContactsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Contacts      []*SavedContact        `protobuf:"bytes,1,rep,name=contacts,proto3" json:"contacts,omitempty"` // In the order of their user numbers.
+	Contacts      []*SavedContact        `protobuf:"bytes,1,rep,name=contacts,proto3" json:"contacts,omitempty"` // Sorted by user number.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -322,7 +322,8 @@ type ImportContactsRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Contacts  []*PhoneContact        `protobuf:"bytes,2,rep,name=contacts,proto3" json:"contacts,omitempty"` // At most 500.
-	// The country calling code for numbers without a plus sign, such as 49. With 0, they are skipped.
+	// The country calling code for numbers without a plus sign, such as 49. If zero, those numbers are
+	// skipped.
 	CallingCode   uint32 `protobuf:"varint,3,opt,name=calling_code,json=callingCode,proto3" json:"calling_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -381,8 +382,8 @@ func (x *ImportContactsRequest) GetCallingCode() uint32 {
 
 type PhoneContact struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
-	PhoneNumber string                 `protobuf:"bytes,1,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"` // As in the address book, such as "+49 151 12345678". The server normalises it.
-	// At least one of the names must not be empty.
+	PhoneNumber string                 `protobuf:"bytes,1,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"` // As written in the address book, such as "+49 151 12345678". The server normalizes it.
+	// At least one of `first_name` and `last_name` is required.
 	FirstName     string `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -442,7 +443,7 @@ func (x *PhoneContact) GetLastName() string {
 
 type ImportContactsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Skipped       uint32                 `protobuf:"varint,1,opt,name=skipped,proto3" json:"skipped,omitempty"` // How many contacts were ignored because phone_number is not a possible number.
+	Skipped       uint32                 `protobuf:"varint,1,opt,name=skipped,proto3" json:"skipped,omitempty"` // The number of contacts that were skipped because `phone_number` is invalid.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -566,7 +567,7 @@ func (*ForgetContactsResponse) Descriptor() ([]byte, []int) {
 
 type LookUpNumbersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Numbers       []string               `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty"` // Empty: all that have not been found, in pages.
+	Numbers       []string               `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty"` // If empty, all unmatched numbers are looked up, page by page.
 	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`     // The last number of the previous page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -735,7 +736,7 @@ func (*ClearContactsResponse) Descriptor() ([]byte, []int) {
 type UnlinkContactRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`  // User number.
-	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // The last number of the page before.
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"` // The last number of the previous page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -823,7 +824,7 @@ func (*UnlinkContactResponse) Descriptor() ([]byte, []int) {
 type FindNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
-	OwnNumber     string                 `protobuf:"bytes,2,opt,name=own_number,json=ownNumber,proto3" json:"own_number,omitempty"` // Of the caller; empty: none.
+	OwnNumber     string                 `protobuf:"bytes,2,opt,name=own_number,json=ownNumber,proto3" json:"own_number,omitempty"` // The caller's hashed phone number, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -874,7 +875,7 @@ func (x *FindNumberRequest) GetOwnNumber() string {
 
 type FindNumberResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: nobody whom the caller may find.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty if the number is unregistered or hidden from the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -919,7 +920,7 @@ func (x *FindNumberResponse) GetUserId() string {
 type MayFindNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	OwnNumber     string                 `protobuf:"bytes,2,opt,name=own_number,json=ownNumber,proto3" json:"own_number,omitempty"` // Of the caller; empty: none.
+	OwnNumber     string                 `protobuf:"bytes,2,opt,name=own_number,json=ownNumber,proto3" json:"own_number,omitempty"` // The caller's hashed phone number, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1016,7 +1017,7 @@ type ClaimNumberRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	IssuedAt      int64                  `protobuf:"varint,3,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the token, in Unix seconds; 0: the user has another number now.
+	IssuedAt      int64                  `protobuf:"varint,3,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // When the token was issued, in Unix seconds. Zero releases the number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1111,7 +1112,7 @@ func (*ClaimNumberResponse) Descriptor() ([]byte, []int) {
 type NumberLostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
-	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the token with which the user has proved it.
+	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // The issue time of the token that verified the number, in Unix seconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1196,11 +1197,11 @@ func (*NumberLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
 }
 
-// ContactChanged tells the user's devices that a person was saved, renamed or removed. They get
-// the person again with People.Get.
+// ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
+// contact with People.Get.
 type ContactChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: there may be many. Devices get the list again.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // If empty, several contacts may have changed; refetch the list.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1242,15 +1243,15 @@ func (x *ContactChanged) GetUserId() string {
 	return ""
 }
 
-// A ContactBook has what is counted about a user's contacts. It stays when they are forgotten.
+// A ContactBook holds a user's contact and lookup counters. Contacts.Forget does not delete it.
 type ContactBook struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Contacts      uint32                 `protobuf:"varint,1,opt,name=contacts,proto3" json:"contacts,omitempty"`
-	Imported      uint32                 `protobuf:"varint,2,opt,name=imported,proto3" json:"imported,omitempty"`                             // Entries of the address book.
-	Clearing      bool                   `protobuf:"varint,3,opt,name=clearing,proto3" json:"clearing,omitempty"`                             // The contacts that were found by their numbers are being deleted.
-	Lookups       uint32                 `protobuf:"varint,4,opt,name=lookups,proto3" json:"lookups,omitempty"`                               // New numbers since `lookups_since`.
+	Imported      uint32                 `protobuf:"varint,2,opt,name=imported,proto3" json:"imported,omitempty"`                             // The number of address book entries.
+	Clearing      bool                   `protobuf:"varint,3,opt,name=clearing,proto3" json:"clearing,omitempty"`                             // True while imported contacts are being deleted.
+	Lookups       uint32                 `protobuf:"varint,4,opt,name=lookups,proto3" json:"lookups,omitempty"`                               // How many new numbers were imported since `lookups_since`.
 	LookupsSince  int64                  `protobuf:"varint,5,opt,name=lookups_since,json=lookupsSince,proto3" json:"lookups_since,omitempty"` // Unix milliseconds.
-	LookAt        int64                  `protobuf:"varint,6,opt,name=look_at,json=lookAt,proto3" json:"look_at,omitempty"`                   // When to look again for those who were not found, in Unix milliseconds.
+	LookAt        int64                  `protobuf:"varint,6,opt,name=look_at,json=lookAt,proto3" json:"look_at,omitempty"`                   // When to retry unmatched numbers, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1327,11 +1328,11 @@ func (x *ContactBook) GetLookAt() int64 {
 	return 0
 }
 
-// An OwnNumber is the phone number that a token has last proved to be the user's.
+// An OwnNumber is the user's most recently verified phone number.
 type OwnNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`                      // Keyed hash; empty: it is somebody else's now.
-	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the token, in Unix seconds.
+	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`                      // A keyed hash. Empty if the user no longer owns the number.
+	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // The issue time of the token that verified the number, in Unix seconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1380,12 +1381,12 @@ func (x *OwnNumber) GetIssuedAt() int64 {
 	return 0
 }
 
-// A NumberHolder is the user who has a phone number.
+// A NumberHolder is the user who owns a phone number.
 type NumberHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the token, in Unix seconds.
-	From          int64                  `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`                         // From when on others can find them, in Unix milliseconds.
+	IssuedAt      int64                  `protobuf:"varint,2,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // The issue time of the token that verified the number, in Unix seconds.
+	From          int64                  `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`                         // When the user becomes discoverable by this number, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1441,13 +1442,13 @@ func (x *NumberHolder) GetFrom() int64 {
 	return 0
 }
 
-// An ImportedContact is an entry of the address book of the user's phone.
+// An ImportedContact is an entry from the user's phone address book.
 type ImportedContact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FirstName     string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string                 `protobuf:"bytes,2,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
-	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has the number; empty: nobody was found.
-	Spent         bool                   `protobuf:"varint,4,opt,name=spent,proto3" json:"spent,omitempty"`                // Whoever was found was erased or removed, so nobody is looked for.
+	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The matched user. Empty if there is no match.
+	Spent         bool                   `protobuf:"varint,4,opt,name=spent,proto3" json:"spent,omitempty"`                // True if the matched user was erased or removed. The entry is not matched again.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -21,7 +21,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A Role is the rank of a member. What they may do also depends on custom roles and restrictions: see Right.
+// A Role is a member's rank. The member's permissions also depend on custom roles and restrictions; see
+// Right.
 type Role int32
 
 const (
@@ -74,16 +75,15 @@ func (Role) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
 }
 
-// A Side is how one of the two people takes part in a direct conversation. The other person
-// cannot see it.
+// A Side is one user's state in a direct conversation. It is hidden from the other user.
 type Side int32
 
 const (
-	Side_SIDE_UNSPECIFIED Side = 0 // Open: they read and write. Also in groups and channels.
-	// The other person, who may only send a request, has written to them. They read everything,
-	// and the other person learns nothing until they accept or write.
+	Side_SIDE_UNSPECIFIED Side = 0 // Open: the user can read and send messages. Also used for groups and channels.
+	// The user has received a message request. They can read the messages, but the sender sees none of their
+	// activity until they accept or reply.
 	Side_ASKED Side = 1
-	// Nothing that is sent reaches them. They can still read what was sent before.
+	// The user receives no new messages, but can still read earlier ones.
 	Side_CLOSED Side = 2
 )
 
@@ -133,9 +133,9 @@ type JoinRule int32
 
 const (
 	JoinRule_JOIN_RULE_UNSPECIFIED JoinRule = 0
-	JoinRule_INVITED               JoinRule = 1 // Only people who are invited by a member with the permission `invite`.
-	JoinRule_OPEN                  JoinRule = 2 // Also anybody who knows the id of the conversation.
-	JoinRule_BY_REQUEST            JoinRule = 3 // Also anybody who knows the id, asks, and is approved.
+	JoinRule_INVITED               JoinRule = 1 // Users must be invited by a member who has the `invite` permission.
+	JoinRule_OPEN                  JoinRule = 2 // Anyone who knows the conversation's ID can join.
+	JoinRule_BY_REQUEST            JoinRule = 3 // Users can be invited, or can send a join request if they know the conversation's ID.
 )
 
 // Enum value maps for JoinRule.
@@ -185,29 +185,31 @@ type Right_Kind int32
 
 const (
 	Right_KIND_UNSPECIFIED Right_Kind = 0
-	Right_SEND             Right_Kind = 1 // Messages, or posts. The next six are of no use without it, except in comments.
-	Right_SEND_IMAGES      Right_Kind = 2 // Also stickers.
+	Right_SEND             Right_Kind = 1 // Send messages or posts. The SEND_* rights also require this one, except in comments.
+	Right_SEND_IMAGES      Right_Kind = 2 // Includes stickers.
 	Right_SEND_VIDEOS      Right_Kind = 3
 	Right_SEND_VOICE       Right_Kind = 4
 	Right_SEND_FILES       Right_Kind = 5
 	Right_SEND_POLLS       Right_Kind = 6
 	Right_SEND_LINKS       Right_Kind = 7
-	Right_REACT            Right_Kind = 8 // Whoever is denied it cannot vote either.
-	Right_COMMENT          Right_Kind = 9 // On posts.
+	Right_REACT            Right_Kind = 8 // Denying this right also prevents voting in polls.
+	Right_COMMENT          Right_Kind = 9 // Comment on posts.
 	Right_INVITE           Right_Kind = 10
 	Right_PIN              Right_Kind = 11
-	Right_CHANGE_INFO      Right_Kind = 12 // The name and the announcement.
-	// Admins have the following rights by their rank.
-	Right_APPROVE         Right_Kind = 13 // Decide about requests to join.
-	Right_DELETE_MESSAGES Right_Kind = 14 // Of others. In a tribe: also posts and comments, and handle reports.
+	Right_CHANGE_INFO      Right_Kind = 12 // Change the name and the announcement.
+	// Approve or decline join requests. The admin rank grants the rights from APPROVE to MANAGE_ROLES.
+	Right_APPROVE         Right_Kind = 13
+	Right_DELETE_MESSAGES Right_Kind = 14 // Delete other members' messages. In a tribe, also delete posts and comments, and handle reports.
 	Right_RESTRICT        Right_Kind = 15
 	Right_BAN             Right_Kind = 16
 	Right_SEE_LOG         Right_Kind = 17
 	Right_CHANGE_SETTINGS Right_Kind = 18
 	Right_MANAGE_ROLES    Right_Kind = 19
-	// Every member has the following rights, unless they are withheld.
-	Right_ORGANISE      Right_Kind = 20 // Announce meetups. It is of no use without SEND.
-	Right_ADD_TO_ALBUMS Right_Kind = 21 // It is of no use without SEND_IMAGES or SEND_VIDEOS.
+	// Create meetups, which also requires SEND. Members have this right unless it is withheld.
+	Right_ORGANISE Right_Kind = 20
+	// Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
+	// unless it is withheld.
+	Right_ADD_TO_ALBUMS Right_Kind = 21
 )
 
 // Enum value maps for Right_Kind.
@@ -292,12 +294,12 @@ func (Right_Kind) EnumDescriptor() ([]byte, []int) {
 type Admission_How int32
 
 const (
-	Admission_HOW_UNSPECIFIED Admission_How = 0 // They have founded the conversation, or it has no admins.
-	Admission_ADDED           Admission_How = 1 // By a member, without being asked.
-	Admission_OPEN            Admission_How = 2 // Anybody could join.
+	Admission_HOW_UNSPECIFIED Admission_How = 0 // The user created the conversation, or it has no admins.
+	Admission_ADDED           Admission_How = 1 // A member added the user directly.
+	Admission_OPEN            Admission_How = 2 // The user joined while the conversation was open to anyone.
 	Admission_INVITATION      Admission_How = 3
 	Admission_LINK            Admission_How = 4
-	Admission_APPROVED        Admission_How = 5 // They have asked to join.
+	Admission_APPROVED        Admission_How = 5 // The user's join request was approved.
 )
 
 // Enum value maps for Admission_How.
@@ -354,10 +356,10 @@ const (
 	Conversation_DIRECT           Conversation_Type = 1
 	Conversation_GROUP            Conversation_Type = 2
 	Conversation_CHANNEL          Conversation_Type = 3
-	Conversation_PAGE             Conversation_Type = 4 // Of a person: only they write, and others follow them.
-	Conversation_TRIBE            Conversation_Type = 5 // Its messages are posts.
+	Conversation_PAGE             Conversation_Type = 4 // A user's page, where the owner posts and other users follow.
+	Conversation_TRIBE            Conversation_Type = 5 // A community whose messages are posts.
 	Conversation_THREAD           Conversation_Type = 6 // The comments on a post.
-	Conversation_ROOM             Conversation_Type = 7 // Its messages are signals.
+	Conversation_ROOM             Conversation_Type = 7 // A live chat whose messages are not stored.
 )
 
 // Enum value maps for Conversation_Type.
@@ -411,14 +413,14 @@ func (Conversation_Type) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12, 0}
 }
 
-// Visibility says what people who are not members see of a tribe.
+// Visibility controls what non-members can see of a tribe.
 type Conversation_Visibility int32
 
 const (
 	Conversation_VISIBILITY_UNSPECIFIED Conversation_Visibility = 0
-	Conversation_HIDDEN                 Conversation_Visibility = 1 // Nothing, unless they have an invitation.
-	Conversation_LISTED                 Conversation_Visibility = 2 // What the tribe is about, but no posts.
-	Conversation_PUBLIC                 Conversation_Visibility = 3 // Also the posts that their authors have made public.
+	Conversation_HIDDEN                 Conversation_Visibility = 1 // Non-members see nothing unless they are invited.
+	Conversation_LISTED                 Conversation_Visibility = 2 // Non-members see the tribe's profile, but no posts.
+	Conversation_PUBLIC                 Conversation_Visibility = 3 // Non-members see the tribe's profile and its public posts.
 )
 
 // Enum value maps for Conversation_Visibility.
@@ -464,9 +466,9 @@ func (Conversation_Visibility) EnumDescriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{12, 1}
 }
 
-// A Right is something that a member may or may not do. Their rank and their custom roles give them rights.
-// Custom roles and restrictions take rights away, and a denial always wins. Nothing is denied to the owner.
-// What is denied in a tribe is also denied in its comments and groups.
+// A Right is a permission in a conversation. Ranks and custom roles grant rights. Custom roles and
+// restrictions can deny them, and a denial overrides any grant. Denials never apply to the owner. A right
+// that is denied in a tribe is also denied in the tribe's comments and groups.
 type Right struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -503,14 +505,16 @@ func (*Right) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{0}
 }
 
-// A CustomRole gives rights to the members who have it, or takes them away.
+// A CustomRole grants or denies rights to the members it is assigned to.
 type CustomRole struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // From 1, never reused.
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Allows        []Right_Kind           `protobuf:"varint,3,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
-	Denies        []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
-	Given         bool                   `protobuf:"varint,5,opt,name=given,proto3" json:"given,omitempty"` // Somebody has had it. From then on it cannot get its first right from APPROVE to MANAGE_ROLES.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Id     uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // Starts at 1 and is never reused.
+	Name   string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Allows []Right_Kind           `protobuf:"varint,3,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
+	Denies []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
+	// Whether the role has ever been assigned. Once assigned, a role without moderator rights (APPROVE to
+	// MANAGE_ROLES) cannot gain any.
+	Given         bool `protobuf:"varint,5,opt,name=given,proto3" json:"given,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -580,11 +584,11 @@ func (x *CustomRole) GetGiven() bool {
 	return false
 }
 
-// A Restriction takes rights from one member. It stays if they leave and come back.
+// A Restriction denies rights to one member. It still applies if the member leaves and rejoins.
 type Restriction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Denies        []Right_Kind           `protobuf:"varint,1,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: until it is lifted.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // The expiration time in Unix milliseconds. Zero means never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -633,11 +637,11 @@ func (x *Restriction) GetUntil() int64 {
 	return 0
 }
 
-// MemberRights says what a member may do now.
+// MemberRights lists a member's effective rights.
 type MemberRights struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rights        []Right_Kind           `protobuf:"varint,1,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`
-	Restriction   *Restriction           `protobuf:"bytes,2,opt,name=restriction,proto3" json:"restriction,omitempty"` // Set while a moderator has restricted them.
+	Restriction   *Restriction           `protobuf:"bytes,2,opt,name=restriction,proto3" json:"restriction,omitempty"` // Set while the member is restricted by a moderator.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -686,7 +690,7 @@ func (x *MemberRights) GetRestriction() *Restriction {
 	return nil
 }
 
-// Admission says how somebody has become a member.
+// Admission describes how a user became a member.
 type Admission struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -723,8 +727,9 @@ func (*Admission) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{4}
 }
 
-// AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
-// event that ends its log. The server checks their subscriptions again, and ends those that are over.
+// AccessChanged signals that the recipient may have lost access to a conversation, or to one nested in it,
+// without a final event in its log. The server rechecks the recipient's subscriptions and closes any that
+// are no longer allowed.
 type AccessChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -761,8 +766,8 @@ func (*AccessChanged) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{5}
 }
 
-// BecameLarge is the last event that all members get without a subscription: the conversation has so
-// many of them now that its events are only sent to subscribers.
+// BecameLarge is sent to all members when the conversation grows into a large conversation. Later events
+// are sent only to clients that subscribe to it.
 type BecameLarge struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -799,7 +804,7 @@ func (*BecameLarge) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{6}
 }
 
-// An Interval is a closed range of seqs. If `through` is 0, the range has no end yet.
+// An Interval is an inclusive range of seqs. If `through` is 0, the range is open-ended.
 type Interval struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -852,33 +857,33 @@ func (x *Interval) GetThrough() uint64 {
 	return 0
 }
 
-// A Member is a current or former member of a conversation. The row is kept after they leave,
-// because it contains what they may still read.
+// A Member is a current or former member of a conversation. The row is kept after the member leaves
+// because it records which messages they can still read.
 type Member struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
-	Number   uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Their number in this conversation, from 1, never reused.
+	Number   uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // The member number, which starts at 1 and is never reused.
 	UserId   string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Role     Role                   `protobuf:"varint,3,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`       // ROLE_UNSPECIFIED: no longer a member.
-	JoinedAt int64                  `protobuf:"varint,4,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds; the latest time they joined.
-	// The ranges that they may read, in ascending order and separate from each other. The last
-	// range is open while they are a member. A range begins with the event of their join, or
-	// with the first event of the conversation, and ends with the event of their leaving.
+	Role     Role                   `protobuf:"varint,3,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`       // ROLE_UNSPECIFIED for a former member.
+	JoinedAt int64                  `protobuf:"varint,4,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // When the member last joined, in Unix milliseconds.
+	// The disjoint seq ranges that the member may read, in ascending order. A range starts at the join event
+	// or at the start of the log, and ends at the leave event. A current member's last range is open-ended.
 	Readable []*Interval `protobuf:"bytes,5,rep,name=readable,proto3" json:"readable,omitempty"`
-	Since    uint64      `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"` // Last seq of the log when they last joined.
-	// Number of messages when they last joined. Earlier messages do not count as unread for
-	// them.
+	Since    uint64      `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"` // The log's latest seq when the member last joined.
+	// The message count when the member last joined. Earlier messages never count as unread.
 	JoinedOrdinal uint64        `protobuf:"varint,7,opt,name=joined_ordinal,json=joinedOrdinal,proto3" json:"joined_ordinal,omitempty"`
-	Added         bool          `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                         // Another person has added them. Then they know nobody here until they write.
-	Expelled      bool          `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`                   // They were removed, so they cannot fetch files any more.
-	AddedBy       uint32        `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`     // Member number of that other person.
-	Roles         []uint32      `protobuf:"varint,11,rep,packed,name=roles,proto3" json:"roles,omitempty"`                 // Ids of their custom roles. They end when the member leaves.
-	Restriction   *Restriction  `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`             // It may have come after they left.
-	How           Admission_How `protobuf:"varint,13,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"` // The latest time they joined.
-	// Ids of the custom roles that denied them something when they left. Only the denials of these count.
+	Added         bool          `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`                         // Whether another user added the member, who then gains no acquaintances here until they write.
+	Expelled      bool          `protobuf:"varint,9,opt,name=expelled,proto3" json:"expelled,omitempty"`                   // Whether the member was removed, which ends their access to files.
+	AddedBy       uint32        `protobuf:"varint,10,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`     // The number of the member who added this one.
+	Roles         []uint32      `protobuf:"varint,11,rep,packed,name=roles,proto3" json:"roles,omitempty"`                 // The member's custom role IDs. Cleared when the member leaves.
+	Restriction   *Restriction  `protobuf:"bytes,12,opt,name=restriction,proto3" json:"restriction,omitempty"`             // Can also be set after the member has left.
+	How           Admission_How `protobuf:"varint,13,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"` // How the member last joined.
+	// The IDs of the custom roles that denied the member a right when they left. These roles' denials still
+	// apply, but their grants do not.
 	LapsedRoles []uint32 `protobuf:"varint,14,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
-	Title       string   `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // It ends when they leave.
-	Link        uint32   `protobuf:"varint,16,opt,name=link,proto3" json:"link,omitempty"`  // Id of the last link that has counted them.
-	// A ban need not look for messages of theirs up to this seq: they came later, or an earlier ban deletes these.
+	Title       string   `protobuf:"bytes,15,opt,name=title,proto3" json:"title,omitempty"` // Cleared when the member leaves.
+	Link        uint32   `protobuf:"varint,16,opt,name=link,proto3" json:"link,omitempty"`  // The ID of the last invite link whose use count includes the member.
+	// The seq up to which a ban can skip searching for the member's messages, either because the member
+	// joined later or because an earlier ban already deletes them.
 	Cleared       uint64 `protobuf:"varint,17,opt,name=cleared,proto3" json:"cleared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1033,11 +1038,11 @@ func (x *Member) GetCleared() uint64 {
 	return 0
 }
 
-// CurrentMember marks a current member. Rows of former members stay only in Member. The audience of
-// an event is read from this table, so that former members do not make it slower.
+// CurrentMember indexes the current members, so that computing an event's audience does not have to scan
+// former members.
 type CurrentMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"` // They may read everything from this seq on.
+	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"` // The member may read every event from this seq onward.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1079,8 +1084,7 @@ func (x *CurrentMember) GetFrom() uint64 {
 	return 0
 }
 
-// Staff marks a current member who is an admin or the owner, so that these few are found
-// quickly among many members.
+// Staff indexes the current admins and the owner, so that listing them does not scan all members.
 type Staff struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1117,7 +1121,7 @@ func (*Staff) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
 }
 
-// MemberNumber finds a member by number.
+// MemberNumber maps a member number to a user.
 type MemberNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1175,48 +1179,49 @@ type Conversation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
 	Members       uint32                 `protobuf:"varint,2,opt,name=members,proto3" json:"members,omitempty"`                         // Number of current members.
-	NextNumber    uint32                 `protobuf:"varint,3,opt,name=next_number,json=nextNumber,proto3" json:"next_number,omitempty"` // The number of the next new member.
+	NextNumber    uint32                 `protobuf:"varint,3,opt,name=next_number,json=nextNumber,proto3" json:"next_number,omitempty"` // The member number to assign next.
 	CreatedAt     int64                  `protobuf:"varint,4,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`    // Unix milliseconds.
 	Permissions   *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
 	HistoryHidden bool                   `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"` // New members cannot see what was sent before they joined.
 	JoinRule      JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	Name          string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement  string                 `protobuf:"bytes,9,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	// The conversation has too many members to list the recipients of each event: only
-	// subscribers receive events. A conversation becomes large above one number of members, and
-	// small again below a lower number.
+	// Whether events are sent only to subscribed clients because there are too many members for fan-out. The
+	// flag is set above one member count and cleared below a lower one.
 	Large      bool   `protobuf:"varint,10,opt,name=large,proto3" json:"large,omitempty"`
-	LatestFrom uint64 `protobuf:"varint,11,opt,name=latest_from,json=latestFrom,proto3" json:"latest_from,omitempty"` // No current or former member began to read later than at this seq.
-	// Seq of the GroupDissolved event, with which all members left; 0: not dissolved.
+	LatestFrom uint64 `protobuf:"varint,11,opt,name=latest_from,json=latestFrom,proto3" json:"latest_from,omitempty"` // The highest seq at which any current or former member's readable range starts.
+	// The seq of the GroupDissolved event, which ends all memberships, or 0 if the conversation is not
+	// dissolved.
 	DissolvedAt uint64 `protobuf:"varint,12,opt,name=dissolved_at,json=dissolvedAt,proto3" json:"dissolved_at,omitempty"`
-	Signatures  bool   `protobuf:"varint,13,opt,name=signatures,proto3" json:"signatures,omitempty"` // Only in a channel: posts show who wrote them.
-	// Only in a direct conversation. Number of the person who was asked, or would have been, and
-	// has not accepted; 0: nobody. The other person then sees nothing that they do.
+	Signatures  bool   `protobuf:"varint,13,opt,name=signatures,proto3" json:"signatures,omitempty"` // Whether a channel's posts show their authors.
+	// In a direct conversation, the number of the member who has yet to accept a message request (even one
+	// that was not delivered), or 0. That member's activity is hidden from the requester.
 	Asked        uint32 `protobuf:"varint,14,opt,name=asked,proto3" json:"asked,omitempty"`
-	AskedOrdinal uint64 `protobuf:"varint,15,opt,name=asked_ordinal,json=askedOrdinal,proto3" json:"asked_ordinal,omitempty"` // Number of messages when they were asked.
-	Turns        uint32 `protobuf:"varint,16,opt,name=turns,proto3" json:"turns,omitempty"`                                   // How often one of the two sides has changed.
-	// Numbers of the members who want the messages to stay here. The conversation is protected
-	// while there is one. In a group or a channel, the wish of one admin is that of all.
+	AskedOrdinal uint64 `protobuf:"varint,15,opt,name=asked_ordinal,json=askedOrdinal,proto3" json:"asked_ordinal,omitempty"` // The message count when the message request was made.
+	Turns        uint32 `protobuf:"varint,16,opt,name=turns,proto3" json:"turns,omitempty"`                                   // Incremented whenever either side of a direct conversation changes.
+	// The numbers of the members who turned on content protection. The conversation is protected while the
+	// list is not empty. In a group or channel, the admins share one setting.
 	ProtectedBy []uint32 `protobuf:"varint,17,rep,packed,name=protected_by,json=protectedBy,proto3" json:"protected_by,omitempty"`
-	Discreet    uint32   `protobuf:"varint,18,opt,name=discreet,proto3" json:"discreet,omitempty"`          // Number of members, present or not, who are discreet here.
+	Discreet    uint32   `protobuf:"varint,18,opt,name=discreet,proto3" json:"discreet,omitempty"`          // How many current and former members have discreet mode on.
 	Erased      uint32   `protobuf:"varint,19,opt,name=erased,proto3" json:"erased,omitempty"`              // Number of current and former members who were erased.
-	PageOf      string   `protobuf:"bytes,20,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // Only of a page: user id of its owner.
-	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // Only of a page: events before this one were those of an erased owner.
-	// Only in a direct conversation. Number of the person whose side the other one has opened, until they
-	// answer; 0: nobody. For so long the conversation does not make the two acquainted.
+	PageOf      string   `protobuf:"bytes,20,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // For a page, the owner's user ID.
+	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // For a page, the first seq of the current owner. Earlier events belong to an erased owner.
+	// In a direct conversation, the number of the member who was contacted and has not replied yet, or 0.
+	// The two users are not acquainted until that member replies.
 	Silent            uint32                  `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
-	ProtectedSeqs     []uint64                `protobuf:"varint,24,rep,packed,name=protected_seqs,json=protectedSeqs,proto3" json:"protected_seqs,omitempty"`        // Only in a direct conversation: for each of protected_by, the seq of the event with their wish.
-	AutoDeleteSeconds uint32                  `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // After which new messages delete themselves; 0: never.
+	ProtectedSeqs     []uint64                `protobuf:"varint,24,rep,packed,name=protected_seqs,json=protectedSeqs,proto3" json:"protected_seqs,omitempty"`        // In a direct conversation, the seq at which each member in protected_by turned on protection.
+	AutoDeleteSeconds uint32                  `protobuf:"varint,25,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // The TTL of new messages. Zero turns off auto-delete.
 	Roles             []*CustomRole           `protobuf:"bytes,26,rep,name=roles,proto3" json:"roles,omitempty"`
-	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                          // Id of the tribe to which a group belongs, or of the tribe or page with the post of a thread; 0: none.
-	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // Only of a thread: seq of its post.
-	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Only of a tribe.
-	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Only of a tribe: it was dissolved, and can be read and moderated until its days of grace are over.
-	LastRole          uint32                  `protobuf:"varint,31,opt,name=last_role,json=lastRole,proto3" json:"last_role,omitempty"`                          // Id of the latest custom role.
-	LastLink          uint32                  `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"`                          // Id of the latest link.
-	// Numbers of all members who have a custom role with a moderating right, and of some who had one.
+	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                          // The tribe that contains this group, or the tribe or page that contains this thread's post, or 0.
+	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // For a thread, the seq of its post.
+	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Set only for tribes.
+	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Whether the tribe is dissolved but in its grace period, when it can still be read and moderated.
+	LastRole          uint32                  `protobuf:"varint,31,opt,name=last_role,json=lastRole,proto3" json:"last_role,omitempty"`                          // The most recently allocated custom role ID.
+	LastLink          uint32                  `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"`                          // The most recently allocated invite link ID.
+	// The numbers of all members whose custom roles grant a moderator right. The list may also contain
+	// former moderators.
 	Moderators    []uint32 `protobuf:"varint,33,rep,packed,name=moderators,proto3" json:"moderators,omitempty"`
-	Assistant     string   `protobuf:"bytes,34,opt,name=assistant,proto3" json:"assistant,omitempty"` // Only of a direct conversation: user id of the assistant that is one of the two.
+	Assistant     string   `protobuf:"bytes,34,opt,name=assistant,proto3" json:"assistant,omitempty"` // In a direct conversation with an assistant, the assistant's user ID.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1482,17 +1487,18 @@ func (x *Conversation) GetAssistant() string {
 	return ""
 }
 
-// Permissions contains the lowest role that may perform each action. In a change,
-// ROLE_UNSPECIFIED leaves a permission as it is; in a new group, it means the default.
+// Permissions sets the minimum rank for each action. ROLE_UNSPECIFIED keeps the current value in an
+// update, and selects the default in a new group.
 type Permissions struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
-	Send       Role                   `protobuf:"varint,1,opt,name=send,proto3,enum=kith.v1.Role" json:"send,omitempty"`                               // Default MEMBER.
-	Invite     Role                   `protobuf:"varint,2,opt,name=invite,proto3,enum=kith.v1.Role" json:"invite,omitempty"`                           // Default MEMBER.
-	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Name and announcement. Default ADMIN.
-	// Pin messages. Default ADMIN; in a direct conversation, both people may pin.
+	Send       Role                   `protobuf:"varint,1,opt,name=send,proto3,enum=kith.v1.Role" json:"send,omitempty"`                               // Who can send messages. Defaults to MEMBER.
+	Invite     Role                   `protobuf:"varint,2,opt,name=invite,proto3,enum=kith.v1.Role" json:"invite,omitempty"`                           // Who can invite users. Defaults to MEMBER.
+	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Who can change the name and the announcement. Defaults to ADMIN.
+	// Who can pin messages. Defaults to ADMIN. In a direct conversation, both users can pin.
 	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
-	// Rights from SEND_IMAGES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
-	// In a change, an empty list leaves them as they are.
+	// Rights that ordinary members lack unless a custom role grants them. Admins are not affected. Valid
+	// values are SEND_IMAGES through COMMENT, ORGANISE and ADD_TO_ALBUMS. In an update, an empty list keeps
+	// the current value.
 	Withheld      []Right_Kind `protobuf:"varint,5,rep,packed,name=withheld,proto3,enum=kith.v1.Right_Kind" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1605,7 +1611,7 @@ func (*HiddenMessage) Descriptor() ([]byte, []int) {
 type HiddenCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       uint32                 `protobuf:"varint,1,opt,name=members,proto3" json:"members,omitempty"`
-	ErasedByAll   bool                   `protobuf:"varint,2,opt,name=erased_by_all,json=erasedByAll,proto3" json:"erased_by_all,omitempty"` // The message was erased for this reason; nobody revoked it.
+	ErasedByAll   bool                   `protobuf:"varint,2,opt,name=erased_by_all,json=erasedByAll,proto3" json:"erased_by_all,omitempty"` // The message was erased because every member deleted it, not because it was revoked.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1654,12 +1660,12 @@ func (x *HiddenCount) GetErasedByAll() bool {
 	return false
 }
 
-// A MessageBitmap row is a set of messages, identified by their ordinals, in blocks of 1,024: bit i
-// of block b is the message with the ordinal 1,024·b + i. Trailing zero bytes are left out.
-// Unread messages are counted from these sets, without reading any message. The marks of
-// member 0 apply to everybody. Mark 1: the message was deleted, for everybody or for the
-// member. Mark 2: it mentions the member. Blocks that a member has read completely are
-// deleted.
+// A MessageBitmap row is one 1,024-bit block of a set of messages: bit i of block b represents the message
+// with ordinal 1,024·b + i. Trailing zero bytes are omitted. The bitmaps allow counting unread messages
+// without reading them.
+//
+// Mark 1 is the set of deleted messages, and mark 2 is the set of messages that mention the member. Member
+// 0 stands for all members. A member's blocks are deleted once they are fully read.
 type MessageBitmap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bits          []byte                 `protobuf:"bytes,1,opt,name=bits,proto3" json:"bits,omitempty"`
@@ -1704,8 +1710,7 @@ func (x *MessageBitmap) GetBits() []byte {
 	return nil
 }
 
-// ExpiryWatermark contains the last message that was deleted because its retention time has ended. All
-// messages before it were deleted too.
+// ExpiryWatermark records the position up to which all messages have expired.
 type ExpiryWatermark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1758,8 +1763,8 @@ func (x *ExpiryWatermark) GetOrdinal() uint64 {
 	return 0
 }
 
-// RecentlyHidden contains the messages that a member deleted for themselves in one request. The
-// latest few rows are kept, to inform the member's other devices.
+// RecentlyHidden lists the messages that a member deleted for themselves in one request. The most recent
+// rows are kept to sync the member's other devices.
 type RecentlyHidden struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`

@@ -21,25 +21,25 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A Requirement is something that a tenant requires of people before they can use the server.
+// A Requirement is a condition that a user must meet before they can use the server.
 type Requirement int32
 
 const (
 	Requirement_REQUIREMENT_UNSPECIFIED Requirement = 0
-	// They have to say when they were born: Ages.Declare.
+	// The user must enter their birth date with Ages.Declare.
 	Requirement_DECLARE_AGE Requirement = 1
-	// They are too young for this server. Ages.Get returns from when on they can try again.
+	// The user is too young for this server. Ages.Get returns when they can try again.
 	Requirement_BE_OLDER Requirement = 2
-	// They have to accept the current terms: Terms.Get and Terms.Accept.
+	// The user must accept the current terms. See Terms.Get and Terms.Accept.
 	Requirement_ACCEPT_TERMS Requirement = 3
-	// They need a guardian who allows them to use the server: Guardians.Invite.
+	// The user needs a guardian's approval. See Guardians.Invite.
 	Requirement_HAVE_GUARDIAN Requirement = 4
-	// They have deleted their account, and can still keep it: Accounts.CancelDelete.
+	// The account is scheduled for deletion. Accounts.CancelDelete restores it.
 	Requirement_KEEP_ACCOUNT Requirement = 5
-	// The tenant has suspended them. Only it can end that.
+	// The user is suspended. Only the operator or the app's backend can lift the suspension.
 	Requirement_BE_REINSTATED Requirement = 6
-	// People who know them say that they are too young. They wait until the tenant has checked that:
-	// Ages.Get returns for how long at most.
+	// The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
+	// freeze expires.
 	Requirement_HAVE_AGE_CHECKED Requirement = 7
 )
 
@@ -133,9 +133,9 @@ func (*RequirementsRequest) Descriptor() ([]byte, []int) {
 type RequirementsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Requirements  []Requirement          `protobuf:"varint,1,rep,packed,name=requirements,proto3,enum=kith.v1.Requirement" json:"requirements,omitempty"` // In the order in which an app should show them.
-	AccountEndsAt int64                  `protobuf:"varint,2,opt,name=account_ends_at,json=accountEndsAt,proto3" json:"account_ends_at,omitempty"`        // Only with KEEP_ACCOUNT: when it is too late, in Unix milliseconds.
-	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`              // Only with BE_REINSTATED: the reason.
-	RunBy         string                 `protobuf:"bytes,4,opt,name=run_by,json=runBy,proto3" json:"run_by,omitempty"`                                   // Who runs the server and how to reach them, if they have said it (the setting run_by).
+	AccountEndsAt int64                  `protobuf:"varint,2,opt,name=account_ends_at,json=accountEndsAt,proto3" json:"account_ends_at,omitempty"`        // With KEEP_ACCOUNT, when the account will be erased, in Unix milliseconds.
+	SuspendedFor  string                 `protobuf:"bytes,3,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"`              // With BE_REINSTATED, the reason for the suspension.
+	RunBy         string                 `protobuf:"bytes,4,opt,name=run_by,json=runBy,proto3" json:"run_by,omitempty"`                                   // The operator's name and contact details, if the `run_by` setting is configured.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,12 +204,12 @@ type ConnectDeviceRequest struct {
 	Os       string                 `protobuf:"bytes,2,opt,name=os,proto3" json:"os,omitempty"`
 	Sdk      string                 `protobuf:"bytes,3,opt,name=sdk,proto3" json:"sdk,omitempty"`
 	App      string                 `protobuf:"bytes,4,opt,name=app,proto3" json:"app,omitempty"`
-	IssuedAt int64                  `protobuf:"varint,5,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Time when the token was issued, in Unix seconds; 0: unknown.
-	// The birth date in the token, as year * 10000 + month * 100 + day; 0: it has none.
+	IssuedAt int64                  `protobuf:"varint,5,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // When the token was issued, in Unix seconds. Zero if unknown.
+	// The birth date in the token, as the number YYYYMMDD. Zero if absent.
 	BirthDate uint32 `protobuf:"varint,6,opt,name=birth_date,json=birthDate,proto3" json:"birth_date,omitempty"`
-	// The phone number that the token says is verified, without the plus; 0: it has none.
+	// The verified phone number in the token, without the plus sign. Zero if absent.
 	PhoneNumber uint64 `protobuf:"varint,7,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
-	// The server issued the token itself, to a user whom it had. Such a token creates nobody.
+	// True if this server issued the token. Such tokens belong to existing users, and never create one.
 	OwnToken      bool `protobuf:"varint,8,opt,name=own_token,json=ownToken,proto3" json:"own_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -302,11 +302,10 @@ func (x *ConnectDeviceRequest) GetOwnToken() bool {
 }
 
 type ConnectDeviceResponse struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	UserCreated bool                   `protobuf:"varint,1,opt,name=user_created,json=userCreated,proto3" json:"user_created,omitempty"`
-	DeviceAdded bool                   `protobuf:"varint,2,opt,name=device_added,json=deviceAdded,proto3" json:"device_added,omitempty"`
-	// A sentence about what the user has to do before they can use the server. Empty: nothing.
-	Required      string `protobuf:"bytes,3,opt,name=required,proto3" json:"required,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserCreated   bool                   `protobuf:"varint,1,opt,name=user_created,json=userCreated,proto3" json:"user_created,omitempty"`
+	DeviceAdded   bool                   `protobuf:"varint,2,opt,name=device_added,json=deviceAdded,proto3" json:"device_added,omitempty"`
+	Required      *ErrorInfo             `protobuf:"bytes,4,opt,name=required,proto3" json:"required,omitempty"` // The user's first unmet requirement. Absent if the user can use the server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -355,11 +354,11 @@ func (x *ConnectDeviceResponse) GetDeviceAdded() bool {
 	return false
 }
 
-func (x *ConnectDeviceResponse) GetRequired() string {
+func (x *ConnectDeviceResponse) GetRequired() *ErrorInfo {
 	if x != nil {
 		return x.Required
 	}
-	return ""
+	return nil
 }
 
 type ListDevicesRequest struct {
@@ -451,7 +450,7 @@ type DeviceItem struct {
 	App           string                 `protobuf:"bytes,5,opt,name=app,proto3" json:"app,omitempty"`
 	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`             // Unix milliseconds.
 	ConnectedAt   int64                  `protobuf:"varint,7,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
-	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                                   // Where it has signed in, if the server knows.
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                                   // The city in which the device signed in, if known.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -783,11 +782,10 @@ func (x *DeviceAdded) GetApp() string {
 	return ""
 }
 
-// DeviceForgotten is sent when a device is removed from the user's list to make room.
+// DeviceForgotten is sent to a user's devices when a device is evicted from their full device list.
 type DeviceForgotten struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The device that was removed because the list was full. It had not connected for the
-	// longest time.
+	// The evicted device, which was the least recently connected.
 	DeviceId      string `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -830,14 +828,14 @@ func (x *DeviceForgotten) GetDeviceId() string {
 	return ""
 }
 
-// DeviceSignedOut is sent when one of the user's devices was signed out, or all but one.
+// DeviceSignedOut is sent to a user's devices when one or more of them are signed out.
 type DeviceSignedOut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // Empty: all devices except `kept_device_id`.
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`               // If empty, all devices except `kept_device_id` were signed out.
 	KeptDeviceId  string                 `protobuf:"bytes,2,opt,name=kept_device_id,json=keptDeviceId,proto3" json:"kept_device_id,omitempty"` // The device that is still signed in, if `device_id` is empty.
-	Replaced      bool                   `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`                              // The user has too many devices, and a newer one has taken its place.
-	Voluntary     bool                   `protobuf:"varint,4,opt,name=voluntary,proto3" json:"voluntary,omitempty"`                            // The device has asked for it itself.
-	TokenReused   bool                   `protobuf:"varint,5,opt,name=token_reused,json=tokenReused,proto3" json:"token_reused,omitempty"`     // Its refresh token was used twice, so it may have been stolen.
+	Replaced      bool                   `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`                              // True if a newer device replaced this one because of the device limit.
+	Voluntary     bool                   `protobuf:"varint,4,opt,name=voluntary,proto3" json:"voluntary,omitempty"`                            // True if the device signed itself out.
+	TokenReused   bool                   `protobuf:"varint,5,opt,name=token_reused,json=tokenReused,proto3" json:"token_reused,omitempty"`     // True if the device's refresh token was reused, which suggests that it was stolen.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -907,8 +905,8 @@ func (x *DeviceSignedOut) GetTokenReused() bool {
 	return false
 }
 
-// UserRestricted says that the user does not meet a requirement any more, for example because
-// they are too young. The server then closes the connections of all their devices.
+// UserRestricted is sent when a user no longer meets a requirement, such as the minimum age. The server
+// then closes all their connections. See Devices.Requirements.
 type UserRestricted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -945,7 +943,7 @@ func (*UserRestricted) Descriptor() ([]byte, []int) {
 	return file_actors_feature_devices_devices_proto_rawDescGZIP(), []int{13}
 }
 
-// A Device is one installation.
+// A Device is an app installation on which the user is signed in.
 type Device struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Model       string                 `protobuf:"bytes,1,opt,name=model,proto3" json:"model,omitempty"`
@@ -954,12 +952,13 @@ type Device struct {
 	App         string                 `protobuf:"bytes,4,opt,name=app,proto3" json:"app,omitempty"`
 	AddedAt     int64                  `protobuf:"varint,5,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`             // Unix milliseconds.
 	ConnectedAt int64                  `protobuf:"varint,6,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
-	// Time when its latest token was issued, in Unix seconds, if this time was in the future by
-	// the server's clock. That happens when the clock of the token issuer is ahead.
+	// The issue time of the device's latest token, in Unix seconds. It is stored only if it was in the
+	// future, which happens when the token issuer's clock is ahead.
 	IssuedAt int64  `protobuf:"varint,7,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
-	Login    *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // If it has a refresh token.
-	City     string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // Where it has signed in, if the server knows.
-	// It is above a limit, and takes the place of another device only when it connects and is trusted.
+	Login    *Login `protobuf:"bytes,8,opt,name=login,proto3" json:"login,omitempty"` // Set if the device has a refresh token.
+	City     string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // The city in which the device signed in, if known.
+	// True if the device exceeds a device limit. It evicts another device only when it connects after
+	// becoming trusted.
 	Extra         bool `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1065,14 +1064,14 @@ func (x *Device) GetExtra() bool {
 	return false
 }
 
-// A Login says which refresh token of a device is the current one. No token can be computed from it.
+// A Login identifies a device's current refresh token. The token cannot be derived from it.
 type Login struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
-	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`    // A hash of the id of the request that has rotated it last.
-	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`     // It has created the account, and was not rotated yet.
-	Reclaimed     bool                   `protobuf:"varint,5,opt,name=reclaimed,proto3" json:"reclaimed,omitempty"` // The sign-in has taken the account back, or has begun to.
+	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`    // A hash of the request ID of the last rotation.
+	Created       bool                   `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`     // True if this sign-in created the account. Cleared by the first rotation.
+	Reclaimed     bool                   `protobuf:"varint,5,opt,name=reclaimed,proto3" json:"reclaimed,omitempty"` // True if this sign-in started or completed account recovery.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1142,12 +1141,13 @@ func (x *Login) GetReclaimed() bool {
 	return false
 }
 
-// SignedOut lists the tokens of a user that are no longer valid.
+// SignedOut records which of a user's tokens are revoked.
 type SignedOut struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Tokens that were issued up to `through` are invalid. In the order of signing out.
+	// The signed-out devices, oldest first. A device's tokens are invalid if they were issued at or before
+	// its `through`.
 	Devices       []*SignedOut_Device `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
-	OthersThrough int64               `protobuf:"varint,2,opt,name=others_through,json=othersThrough,proto3" json:"others_through,omitempty"` // The same for all devices that are not in this list.
+	OthersThrough int64               `protobuf:"varint,2,opt,name=others_through,json=othersThrough,proto3" json:"others_through,omitempty"` // The value of `through` for all devices that are not listed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1199,7 +1199,7 @@ func (x *SignedOut) GetOthersThrough() int64 {
 type SignedOut_Device struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // Unix seconds; 0: all tokens are valid.
+	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // Unix seconds. Zero means no tokens are revoked.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1252,7 +1252,7 @@ var File_actors_feature_devices_devices_proto protoreflect.FileDescriptor
 
 const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\n" +
-	"$actors/feature/devices/devices.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x15\n" +
+	"$actors/feature/devices/devices.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x15\n" +
 	"\x13RequirementsRequest\"\xb4\x01\n" +
 	"\x14RequirementsResponse\x128\n" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
@@ -1268,11 +1268,11 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\n" +
 	"birth_date\x18\x06 \x01(\rR\tbirthDate\x12!\n" +
 	"\fphone_number\x18\a \x01(\x04R\vphoneNumber\x12\x1b\n" +
-	"\town_token\x18\b \x01(\bR\bownToken\"y\n" +
+	"\town_token\x18\b \x01(\bR\bownToken\"\x93\x01\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
-	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12\x1a\n" +
-	"\brequired\x18\x03 \x01(\tR\brequired\"\x14\n" +
+	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12.\n" +
+	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x03\x10\x04\"\x14\n" +
 	"\x12ListDevicesRequest\"D\n" +
 	"\x13ListDevicesResponse\x12-\n" +
 	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\xc5\x01\n" +
@@ -1391,25 +1391,27 @@ var file_actors_feature_devices_devices_proto_goTypes = []any{
 	(*Login)(nil),                 // 16: kith.v1.Login
 	(*SignedOut)(nil),             // 17: kith.v1.SignedOut
 	(*SignedOut_Device)(nil),      // 18: kith.v1.SignedOut.Device
+	(*ErrorInfo)(nil),             // 19: kith.v1.ErrorInfo
 }
 var file_actors_feature_devices_devices_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.RequirementsResponse.requirements:type_name -> kith.v1.Requirement
-	7,  // 1: kith.v1.ListDevicesResponse.devices:type_name -> kith.v1.DeviceItem
-	16, // 2: kith.v1.Device.login:type_name -> kith.v1.Login
-	18, // 3: kith.v1.SignedOut.devices:type_name -> kith.v1.SignedOut.Device
-	3,  // 4: kith.v1.Devices.Connect:input_type -> kith.v1.ConnectDeviceRequest
-	5,  // 5: kith.v1.Devices.List:input_type -> kith.v1.ListDevicesRequest
-	8,  // 6: kith.v1.Devices.SignOut:input_type -> kith.v1.SignOutDeviceRequest
-	1,  // 7: kith.v1.Devices.Requirements:input_type -> kith.v1.RequirementsRequest
-	4,  // 8: kith.v1.Devices.Connect:output_type -> kith.v1.ConnectDeviceResponse
-	6,  // 9: kith.v1.Devices.List:output_type -> kith.v1.ListDevicesResponse
-	9,  // 10: kith.v1.Devices.SignOut:output_type -> kith.v1.SignOutDeviceResponse
-	2,  // 11: kith.v1.Devices.Requirements:output_type -> kith.v1.RequirementsResponse
-	8,  // [8:12] is the sub-list for method output_type
-	4,  // [4:8] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	19, // 1: kith.v1.ConnectDeviceResponse.required:type_name -> kith.v1.ErrorInfo
+	7,  // 2: kith.v1.ListDevicesResponse.devices:type_name -> kith.v1.DeviceItem
+	16, // 3: kith.v1.Device.login:type_name -> kith.v1.Login
+	18, // 4: kith.v1.SignedOut.devices:type_name -> kith.v1.SignedOut.Device
+	3,  // 5: kith.v1.Devices.Connect:input_type -> kith.v1.ConnectDeviceRequest
+	5,  // 6: kith.v1.Devices.List:input_type -> kith.v1.ListDevicesRequest
+	8,  // 7: kith.v1.Devices.SignOut:input_type -> kith.v1.SignOutDeviceRequest
+	1,  // 8: kith.v1.Devices.Requirements:input_type -> kith.v1.RequirementsRequest
+	4,  // 9: kith.v1.Devices.Connect:output_type -> kith.v1.ConnectDeviceResponse
+	6,  // 10: kith.v1.Devices.List:output_type -> kith.v1.ListDevicesResponse
+	9,  // 11: kith.v1.Devices.SignOut:output_type -> kith.v1.SignOutDeviceResponse
+	2,  // 12: kith.v1.Devices.Requirements:output_type -> kith.v1.RequirementsResponse
+	9,  // [9:13] is the sub-list for method output_type
+	5,  // [5:9] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_devices_devices_proto_init() }
@@ -1417,6 +1419,7 @@ func file_actors_feature_devices_devices_proto_init() {
 	if File_actors_feature_devices_devices_proto != nil {
 		return
 	}
+	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_feature_devices_devices_proto_msgTypes[7].OneofWrappers = []any{
 		(*SignOutDeviceRequest_DeviceId)(nil),

@@ -91,7 +91,7 @@ func (m *ConnectDeviceResponse) CloneVT() *ConnectDeviceResponse {
 	r := new(ConnectDeviceResponse)
 	r.UserCreated = m.UserCreated
 	r.DeviceAdded = m.DeviceAdded
-	r.Required = m.Required
+	r.Required = m.Required.CloneVT()
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -628,12 +628,15 @@ func (m *ConnectDeviceResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.Required) > 0 {
-		i -= len(m.Required)
-		copy(dAtA[i:], m.Required)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Required)))
+	if m.Required != nil {
+		size, err := m.Required.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
 		i--
-		dAtA[i] = 0x1a
+		dAtA[i] = 0x22
 	}
 	if m.DeviceAdded {
 		i--
@@ -1543,8 +1546,8 @@ func (m *ConnectDeviceResponse) SizeVT() (n int) {
 	if m.DeviceAdded {
 		n += 2
 	}
-	l = len(m.Required)
-	if l > 0 {
+	if m.Required != nil {
+		l = m.Required.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
@@ -2442,11 +2445,11 @@ func (m *ConnectDeviceResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.DeviceAdded = bool(v != 0)
-		case 3:
+		case 4:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Required", wireType)
 			}
-			var stringLen uint64
+			var msglen int
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -2456,23 +2459,27 @@ func (m *ConnectDeviceResponse) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
+				msglen |= int(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}
 			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
+			if msglen < 0 {
 				return protohelpers.ErrInvalidLength
 			}
-			postIndex := iNdEx + intStringLen
+			postIndex := iNdEx + msglen
 			if postIndex < 0 {
 				return protohelpers.ErrInvalidLength
 			}
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Required = string(dAtA[iNdEx:postIndex])
+			if m.Required == nil {
+				m.Required = &ErrorInfo{}
+			}
+			if err := m.Required.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -29,7 +29,7 @@ const (
 	DiscoveryItem_CHANNEL          DiscoveryItem_Kind = 2
 	DiscoveryItem_MEETUP           DiscoveryItem_Kind = 3
 	DiscoveryItem_PAGE             DiscoveryItem_Kind = 4
-	DiscoveryItem_POST             DiscoveryItem_Kind = 5 // Posts are only recommended.
+	DiscoveryItem_POST             DiscoveryItem_Kind = 5 // Posts appear only in recommendations.
 )
 
 // Enum value maps for DiscoveryItem_Kind.
@@ -83,10 +83,10 @@ type Recommendation_Reason int32
 
 const (
 	Recommendation_REASON_UNSPECIFIED Recommendation_Reason = 0
-	Recommendation_SHARED_TAG         Recommendation_Reason = 1 // It shares `tag` with the caller's tribe `like`.
+	Recommendation_SHARED_TAG         Recommendation_Reason = 1 // The item shares `tag` with the caller's tribe named in `like`.
 	Recommendation_INTEREST           Recommendation_Reason = 2 // `tag` is among the caller's interests.
-	Recommendation_NEAR_YOU           Recommendation_Reason = 3 // It is near the district of the request.
-	Recommendation_NEAR_TRIBE         Recommendation_Reason = 4 // It is near the home of the caller's tribe `like`.
+	Recommendation_NEAR_YOU           Recommendation_Reason = 3 // The item is near the district in the request.
+	Recommendation_NEAR_TRIBE         Recommendation_Reason = 4 // The item is near the home of the caller's tribe named in `like`.
 )
 
 // Enum value maps for Recommendation_Reason.
@@ -134,23 +134,23 @@ func (Recommendation_Reason) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{5, 0}
 }
 
-// DiscoveryItem is something that a stranger can find.
+// A DiscoveryItem is a search result or a recommended item.
 type DiscoveryItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Kind           DiscoveryItem_Kind     `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of a meetup or a post: that of its tribe. A page has none.
-	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // Of a meetup: its title.
-	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // Of a tribe or a channel: its first 200 characters.
-	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Of a tribe or a page.
-	Cover          *Image                 `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`                                          // Of a tribe, as in Tribes.Get.
-	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // An H3 cell: the home of a tribe, the area of a meetup or else the home of its tribe, or the district of a page.
-	Members        uint32                 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`                                     // Of a tribe or a channel.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // For a meetup or post, the ID of its tribe. Zero for a page.
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // For a meetup, its title.
+	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // The first 200 characters of a tribe's or channel's description.
+	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Set for tribes and pages.
+	Cover          *Image                 `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`                                          // A tribe's cover image, as in Tribes.Get.
+	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home).
+	Members        uint32                 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`                                     // The member count of a tribe or channel.
 	JoinRule       JoinRule               `protobuf:"varint,9,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	Joined         bool                   `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"` // The caller is in the conversation.
-	Seq            uint64                 `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`       // Of a post, or of that of a meetup.
+	Joined         bool                   `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"` // Whether the caller is a member.
+	Seq            uint64                 `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`       // The seq of the post. For a meetup, the post that announces it.
 	Post           *PostItem              `protobuf:"bytes,12,opt,name=post,proto3" json:"post,omitempty"`
-	Meetup         *MeetupItem            `protobuf:"bytes,13,opt,name=meetup,proto3" json:"meetup,omitempty"` // Its next date.
-	Person         *PersonItem            `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"` // Whose page it is.
+	Meetup         *MeetupItem            `protobuf:"bytes,13,opt,name=meetup,proto3" json:"meetup,omitempty"` // The meetup's next date.
+	Person         *PersonItem            `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"` // The page's owner.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -285,15 +285,16 @@ func (x *DiscoveryItem) GetPerson() *PersonItem {
 
 type DiscoverRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Each word must begin a word of the name, the tags or the description. Of a long description only about the first
-	// hundred words are found, and a single letter finds only itself.
+	// The search terms. Each term must be a prefix of a word in the name, tags or description. A single
+	// letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a page or a tribe. The tribe's meetups have it, too.
-	// An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it.
+	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // An exact tag of a page or tribe. Meetups inherit their tribe's tags.
+	// A resolution 5 H3 cell (about 17 km across), in hexadecimal. Matches items in that cell and the
+	// adjacent cells.
 	District      string             `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
-	Kind          DiscoveryItem_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"` // Absent: all kinds.
-	Cursor        string             `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // From the previous page; empty: the first.
-	Limit         uint32             `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // 20 is the default and the maximum.
+	Kind          DiscoveryItem_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"` // Omit it to search all kinds.
+	Cursor        string             `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // The cursor from the previous page. Omit it for the first page.
+	Limit         uint32             `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // The page size. The default and maximum are 20.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -370,8 +371,8 @@ func (x *DiscoverRequest) GetLimit() uint32 {
 	return 0
 }
 
-// DiscoverResponse may contain fewer results than the limit, or none. Only an empty cursor means that there are no more.
-// What grows or shrinks between two pages may be in both or in neither.
+// DiscoverResponse is a page of results. A page can be short or empty, so keep paging until the cursor is
+// empty. An item whose member count changes between requests may be repeated or skipped.
 type DiscoverResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Found         []*DiscoveryItem       `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
@@ -426,7 +427,7 @@ func (x *DiscoverResponse) GetCursor() string {
 
 type RecommendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	District      string                 `protobuf:"bytes,1,opt,name=district,proto3" json:"district,omitempty"` // Where the caller is, as in DiscoverRequest; empty: they do not say.
+	District      string                 `protobuf:"bytes,1,opt,name=district,proto3" json:"district,omitempty"` // Optional. The caller's location, as a resolution 5 H3 cell in hexadecimal.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,7 +471,7 @@ func (x *RecommendRequest) GetDistrict() string {
 
 type RecommendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Recommended   []*Recommendation      `protobuf:"bytes,1,rep,name=recommended,proto3" json:"recommended,omitempty"` // At most 20. The reasons take turns.
+	Recommended   []*Recommendation      `protobuf:"bytes,1,rep,name=recommended,proto3" json:"recommended,omitempty"` // Up to 20 items, interleaved by reason.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -517,7 +518,7 @@ type Recommendation struct {
 	What          *DiscoveryItem         `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
 	Reason        Recommendation_Reason  `protobuf:"varint,2,opt,name=reason,proto3,enum=kith.v1.Recommendation_Reason" json:"reason,omitempty"`
 	Tag           string                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
-	Like          string                 `protobuf:"bytes,4,opt,name=like,proto3" json:"like,omitempty"` // The name of a tribe.
+	Like          string                 `protobuf:"bytes,4,opt,name=like,proto3" json:"like,omitempty"` // The name of the caller's tribe that led to this recommendation.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,7 +584,7 @@ func (x *Recommendation) GetLike() string {
 type DismissRecommendedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of a post or a meetup; 0: the tribe.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of a post or meetup, or zero for the whole tribe.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -670,8 +671,8 @@ func (*DismissRecommendedResponse) Descriptor() ([]byte, []int) {
 
 type SetListedPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`         // Up to 10, each of up to 30 letters, digits, hyphens or spaces.
-	District      string                 `protobuf:"bytes,2,opt,name=district,proto3" json:"district,omitempty"` // As in DiscoverRequest; empty: none. Every adult who finds the page sees it.
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`         // Up to 10 tags, each with up to 30 letters, digits, hyphens or spaces.
+	District      string                 `protobuf:"bytes,2,opt,name=district,proto3" json:"district,omitempty"` // Optional. A resolution 5 H3 cell, visible to every adult who finds the page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -951,10 +952,10 @@ func (x *PickRecommendedRequest) GetDismissed() []*Dismissal {
 type ScanDirectoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Any           []*DirectoryKeys       `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry must have all keys of one of these.
-	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"` // A place.
+	Any           []*DirectoryKeys       `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry matches if it has every key in at least one of these sets.
+	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"` // The sort position after which to start.
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // The places are those of meetups in the order of their next dates.
+	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // If true, scans meetups by their next date instead of by rank.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1027,7 +1028,7 @@ func (x *ScanDirectoryRequest) GetByTime() bool {
 type ScanDirectoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hits          []*DirectoryHit        `protobuf:"bytes,1,rep,name=hits,proto3" json:"hits,omitempty"`
-	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // There may be more after this place; 0: there are none.
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The sort position at which the scan stopped, or zero if it reached the end.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1128,7 +1129,7 @@ func (x *DirectoryHit) GetWhat() *DirectoryRef {
 	return nil
 }
 
-// A DirectoryRef is the address of a conversation, of a meetup in it, or of a person's page.
+// A DirectoryRef identifies a conversation, a meetup or a user's page.
 type DirectoryRef struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1375,10 +1376,10 @@ func (x *PageDirectoryKeysRequest) GetUser() uint64 {
 
 type DirectoryKeys struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Keys          []uint64               `protobuf:"fixed64,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // Keyed hashes. The first stands for whoever answers for it. Empty: it is not to be found.
+	Keys          []uint64               `protobuf:"fixed64,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // Keyed hashes; the first identifies the owner. Empty if the item is not listed.
 	Shard         uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
 	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`
-	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // Since 1970: when the next date of a meetup begins.
+	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // The start of a meetup's next date, in minutes since the Unix epoch.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1445,7 +1446,7 @@ type ShowDiscoveredRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Filter         *DiscoverRequest       `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"` // It must still have this.
+	Filter         *DiscoverRequest       `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"` // The filter that the item must still match.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1555,8 +1556,8 @@ func (x *ShowDiscoveredPageRequest) GetFilter() *DiscoverRequest {
 
 type ReviewListingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Seq of a meetup.
-	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The last seq; 0: all.
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Only meetups after this seq are reviewed.
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The last seq to review. Zero means no limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1641,12 +1642,12 @@ func (*ReviewListingsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
-// DirectoryListing says what a directory shard was last told of this conversation or page, or of a meetup here.
+// A DirectoryListing records the state last published to the directory for a conversation, page or meetup.
 type DirectoryListing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"` // From 1.
+	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"` // Shards are numbered from 1.
 	Rank          uint32                 `protobuf:"varint,2,opt,name=rank,proto3" json:"rank,omitempty"`
-	Digest        uint64                 `protobuf:"fixed64,3,opt,name=digest,proto3" json:"digest,omitempty"` // A keyed hash of its keys.
+	Digest        uint64                 `protobuf:"fixed64,3,opt,name=digest,proto3" json:"digest,omitempty"` // A keyed hash of the listing's keys.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1702,7 +1703,8 @@ func (x *DirectoryListing) GetDigest() uint64 {
 	return 0
 }
 
-// A DirectoryEntry is something that may be found. Its owner decides whether it still is.
+// A DirectoryEntry is a search candidate. The entity that owns the item checks on each search whether it
+// is still listed.
 type DirectoryEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	What          *DirectoryRef          `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
@@ -1771,10 +1773,11 @@ func (x *DirectoryEntry) GetMinute() uint32 {
 	return 0
 }
 
-// A KeyedEntry puts an entry into the list of a keyed hash: of the beginning of a word, a tag or a district.
+// A KeyedEntry is a row of the inverted index. It maps the keyed hash of a word prefix, tag or district to
+// an entry.
 type KeyedEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entry         uint64                 `protobuf:"varint,1,opt,name=entry,proto3" json:"entry,omitempty"` // Only in a list by time, whose places have no room for all of it.
+	Entry         uint64                 `protobuf:"varint,1,opt,name=entry,proto3" json:"entry,omitempty"` // Set only in time-ordered lists, whose keys cannot hold the full entry number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1816,7 +1819,7 @@ func (x *KeyedEntry) GetEntry() uint64 {
 	return 0
 }
 
-// ListedPage has what the user has chosen to be found by, beside their profile.
+// ListedPage stores the tags and district under which the user's page is listed.
 type ListedPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`
@@ -1869,11 +1872,11 @@ func (x *ListedPage) GetDistrict() string {
 	return ""
 }
 
-// Dismissal is something that the user does not want to be recommended.
+// A Dismissal is an item that must not be recommended to the user again.
 type Dismissal struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // 0: the tribe.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Zero means the whole tribe.
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -147,9 +147,10 @@ func (*GetExportRequest) Descriptor() ([]byte, []int) {
 
 type GetExportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Times         *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`                                         // Absent: there is no copy to wait for or to download.
-	NextAllowedAt int64                  `protobuf:"varint,2,opt,name=next_allowed_at,json=nextAllowedAt,proto3" json:"next_allowed_at,omitempty"` // When the caller can ask for the next copy, in Unix milliseconds; 0: now.
-	// When the operator of the server last took a copy, in Unix milliseconds; 0: not lately.
+	Times         *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`                                         // Absent if no export is pending or available.
+	NextAllowedAt int64                  `protobuf:"varint,2,opt,name=next_allowed_at,json=nextAllowedAt,proto3" json:"next_allowed_at,omitempty"` // When the next export can be requested, in Unix milliseconds. Zero means now.
+	// When the server's operator last exported the caller's data, in Unix milliseconds. Zero if there was no
+	// recent export.
 	OperatorAt    int64 `protobuf:"varint,3,opt,name=operator_at,json=operatorAt,proto3" json:"operator_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -206,12 +207,12 @@ func (x *GetExportResponse) GetOperatorAt() int64 {
 	return 0
 }
 
-// ExportTimes say when a copy can be downloaded, in Unix milliseconds.
+// ExportTimes is the period in which an export can be downloaded, in Unix milliseconds.
 type ExportTimes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          int64                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
-	DeviceId      string                 `protobuf:"bytes,3,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device that has asked for it.
+	DeviceId      string                 `protobuf:"bytes,3,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device that requested the export.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -347,11 +348,11 @@ func (*StopExportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{6}
 }
 
-// DownloadExportRequest is made for a person, or by the operator of the server, who need not wait.
+// DownloadExportRequest is sent on behalf of the user or the operator. The operator has no waiting period.
 type DownloadExportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Operator      bool                   `protobuf:"varint,1,opt,name=operator,proto3" json:"operator,omitempty"`
-	Silent        bool                   `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"` // Only for the operator: a law forbids to tell the person.
+	Silent        bool                   `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"` // Operator only: do not notify the user, because the law forbids it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -436,8 +437,8 @@ func (*DownloadExportResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_accounts_export_proto_rawDescGZIP(), []int{8}
 }
 
-// ExportRequested says that one of the user's devices has asked for a copy of their data. Show it on all
-// others, with a way to call StopExport and to sign out that device.
+// ExportRequested is sent to a user's devices when one of them requests a data export. The other devices
+// should show an alert that offers to cancel the export (StopExport) and sign out the requesting device.
 type ExportRequested struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Times         *ExportTimes           `protobuf:"bytes,1,opt,name=times,proto3" json:"times,omitempty"`
@@ -482,10 +483,10 @@ func (x *ExportRequested) GetTimes() *ExportTimes {
 	return nil
 }
 
-// ExportStopped is sent when one of the user's devices has stopped the copy of their data.
+// ExportStopped is sent to a user's devices when their data export is canceled.
 type ExportStopped struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device that has stopped it.
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device that canceled the export.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -527,10 +528,10 @@ func (x *ExportStopped) GetDeviceId() string {
 	return ""
 }
 
-// ExportDownloaded says that somebody downloads a copy.
+// ExportDownloaded is sent to a user's devices when a download of their data export starts.
 type ExportDownloaded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // Empty: the operator of the server.
+	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The downloading device. Empty if the operator is downloading.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -572,11 +573,11 @@ func (x *ExportDownloaded) GetDeviceId() string {
 	return ""
 }
 
-// A RequestedExport is the last copy that the user has asked for.
+// A RequestedExport is the user's most recent export request.
 type RequestedExport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AskedAt       int64                  `protobuf:"varint,1,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // Unix milliseconds.
-	From          int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                      // When it can be downloaded, in Unix milliseconds.
+	From          int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                      // When the download becomes available, in Unix milliseconds.
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds.
 	DeviceId      string                 `protobuf:"bytes,4,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
 	Stopped       bool                   `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
@@ -649,8 +650,8 @@ func (x *RequestedExport) GetStopped() bool {
 	return false
 }
 
-// An OperatorExport says that the operator of the server has taken a copy, for devices that were
-// away then.
+// An OperatorExport records that the operator exported the user's data, so that devices that were offline
+// can show it later.
 type OperatorExport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.

@@ -73,13 +73,14 @@ func (x *ListFeedRequest) GetLimit() uint32 {
 	return 0
 }
 
-// ListFeedResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
+// ListFeedResponse is a page of the feed. A page can be short or empty; keep paging until `cursor` is
+// empty.
 type ListFeedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Posts         []*PostItem            `protobuf:"bytes,1,rep,name=posts,proto3" json:"posts,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Places        []*FeedPlace           `protobuf:"bytes,3,rep,name=places,proto3" json:"places,omitempty"`    // Those of these posts.
-	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"` // The caller is in more places than a feed reads, usually 1,000. Some of the pages that they follow are left out.
+	Places        []*FeedPlace           `protobuf:"bytes,3,rep,name=places,proto3" json:"places,omitempty"`    // The tribes and pages that these posts belong to.
+	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"` // True if some followed pages were skipped because the feed has too many sources (usually over 1,000).
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -145,7 +146,7 @@ func (x *ListFeedResponse) GetPartial() bool {
 type FeedPlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Rights         []Right_Kind           `protobuf:"varint,2,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // What the caller may do there now.
+	Rights         []Right_Kind           `protobuf:"varint,2,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // The caller's current rights in this tribe or page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -197,8 +198,8 @@ func (x *FeedPlace) GetRights() []Right_Kind {
 type FeedHeadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // The last post before this seq;
-	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // or, if that is 0, the last one up to this time, in Unix milliseconds.
+	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Finds the latest post before this seq.
+	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // If `before` is zero, finds the latest post at or before this time, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -256,7 +257,7 @@ func (x *FeedHeadRequest) GetAt() int64 {
 
 type FeedHeadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // 0: there is none.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Zero if there is no such post.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

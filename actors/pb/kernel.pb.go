@@ -1384,6 +1384,128 @@ func (x *TenantNumber) GetSwept() uint64 {
 	return 0
 }
 
+// ErrorInfo describes an error inside a successful response, such as why an action is unavailable.
+type ErrorInfo struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`     // The general class of the error, such as "denied".
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Identifies the error, such as "too_many_pins".
+	Detail        string                 `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"` // An English message, which may change between versions.
+	Params        []*ErrorInfo_Param     `protobuf:"bytes,4,rep,name=params,proto3" json:"params,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErrorInfo) Reset() {
+	*x = ErrorInfo{}
+	mi := &file_actors_pb_kernel_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErrorInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErrorInfo) ProtoMessage() {}
+
+func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_kernel_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
+func (*ErrorInfo) Descriptor() ([]byte, []int) {
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ErrorInfo) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ErrorInfo) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *ErrorInfo) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *ErrorInfo) GetParams() []*ErrorInfo_Param {
+	if x != nil {
+		return x.Params
+	}
+	return nil
+}
+
+// Param is a named value in the error's message.
+type ErrorInfo_Param struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErrorInfo_Param) Reset() {
+	*x = ErrorInfo_Param{}
+	mi := &file_actors_pb_kernel_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErrorInfo_Param) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErrorInfo_Param) ProtoMessage() {}
+
+func (x *ErrorInfo_Param) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_kernel_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErrorInfo_Param.ProtoReflect.Descriptor instead.
+func (*ErrorInfo_Param) Descriptor() ([]byte, []int) {
+	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{22, 0}
+}
+
+func (x *ErrorInfo_Param) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ErrorInfo_Param) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
 var File_actors_pb_kernel_proto protoreflect.FileDescriptor
 
 const file_actors_pb_kernel_proto_rawDesc = "" +
@@ -1490,7 +1612,15 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"i\n" +
 	"\fTenantNumber\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
-	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01\"\xb4\x01\n" +
+	"\tErrorInfo\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\x120\n" +
+	"\x06params\x18\x04 \x03(\v2\x18.kith.v1.ErrorInfo.ParamR\x06params\x1a1\n" +
+	"\x05Param\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05valueB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_pb_kernel_proto_rawDescOnce sync.Once
@@ -1504,7 +1634,7 @@ func file_actors_pb_kernel_proto_rawDescGZIP() []byte {
 	return file_actors_pb_kernel_proto_rawDescData
 }
 
-var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_actors_pb_kernel_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Event)(nil),            // 0: kith.v1.Event
 	(*Hole)(nil),             // 1: kith.v1.Hole
@@ -1528,16 +1658,19 @@ var file_actors_pb_kernel_proto_goTypes = []any{
 	(*Inspection)(nil),       // 19: kith.v1.Inspection
 	(*ClusterState)(nil),     // 20: kith.v1.ClusterState
 	(*TenantNumber)(nil),     // 21: kith.v1.TenantNumber
+	(*ErrorInfo)(nil),        // 22: kith.v1.ErrorInfo
+	(*ErrorInfo_Param)(nil),  // 23: kith.v1.ErrorInfo.Param
 }
 var file_actors_pb_kernel_proto_depIdxs = []int32{
 	9,  // 0: kith.v1.DeadLetter.tell:type_name -> kith.v1.Outbox
 	17, // 1: kith.v1.LastCommit.consumers:type_name -> kith.v1.ConsumerProgress
 	16, // 2: kith.v1.LastCommit.lags:type_name -> kith.v1.ClockLag
-	3,  // [3:3] is the sub-list for method output_type
-	3,  // [3:3] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	23, // 3: kith.v1.ErrorInfo.params:type_name -> kith.v1.ErrorInfo.Param
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_kernel_proto_init() }
@@ -1552,7 +1685,7 @@ func file_actors_pb_kernel_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_kernel_proto_rawDesc), len(file_actors_pb_kernel_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -450,15 +450,13 @@ func (x *PeerEntry) GetCompare() []uint32 {
 type PeerOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ticket of the call; 0: no node waits for an answer.
-	Router  uint64   `protobuf:"fixed64,1,opt,name=router,proto3" json:"router,omitempty"`
-	Number  uint64   `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	Reply   []byte   `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
-	Refused bool     `protobuf:"varint,4,opt,name=refused,proto3" json:"refused,omitempty"`
-	Code    uint32   `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
-	Message string   `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
-	Cost    []uint64 `protobuf:"varint,7,rep,packed,name=cost,proto3" json:"cost,omitempty"` // Rows, bytes, written bytes, effects and nanoseconds.
-	Awaited bool     `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // Tells are on their way to the entity.
-	Events  [][]byte `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a PeerEvent.
+	Router  uint64     `protobuf:"fixed64,1,opt,name=router,proto3" json:"router,omitempty"`
+	Number  uint64     `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Reply   []byte     `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
+	Error   *ErrorInfo `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"`      // Absent if the call succeeded.
+	Cost    []uint64   `protobuf:"varint,7,rep,packed,name=cost,proto3" json:"cost,omitempty"` // Rows, bytes, written bytes, effects and nanoseconds.
+	Awaited bool       `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // Tells are on their way to the entity.
+	Events  [][]byte   `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a PeerEvent.
 	// For each event, 0, or which event of the entry has its audience, from 1.
 	Audiences     []uint32 `protobuf:"varint,10,rep,packed,name=audiences,proto3" json:"audiences,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -516,25 +514,11 @@ func (x *PeerOutcome) GetReply() []byte {
 	return nil
 }
 
-func (x *PeerOutcome) GetRefused() bool {
+func (x *PeerOutcome) GetError() *ErrorInfo {
 	if x != nil {
-		return x.Refused
+		return x.Error
 	}
-	return false
-}
-
-func (x *PeerOutcome) GetCode() uint32 {
-	if x != nil {
-		return x.Code
-	}
-	return 0
-}
-
-func (x *PeerOutcome) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
+	return nil
 }
 
 func (x *PeerOutcome) GetCost() []uint64 {
@@ -715,7 +699,7 @@ var File_actors_pb_peer_proto protoreflect.FileDescriptor
 
 const file_actors_pb_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x14actors/pb/peer.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"T\n" +
+	"\x14actors/pb/peer.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"T\n" +
 	"\aPeerRef\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.kith.v1.KindR\x04kind\x12\x0e\n" +
@@ -759,19 +743,17 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\tjournaled\x18\x04 \x01(\bR\tjournaled\x120\n" +
 	"\boutcomes\x18\x05 \x03(\v2\x14.kith.v1.PeerOutcomeR\boutcomes\x12\x16\n" +
 	"\x06roster\x18\x06 \x01(\fR\x06roster\x12\x18\n" +
-	"\acompare\x18\a \x03(\rR\acompare\"\xff\x01\n" +
+	"\acompare\x18\a \x03(\rR\acompare\"\xe7\x01\n" +
 	"\vPeerOutcome\x12\x16\n" +
 	"\x06router\x18\x01 \x01(\x06R\x06router\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
-	"\x05reply\x18\x03 \x01(\fR\x05reply\x12\x18\n" +
-	"\arefused\x18\x04 \x01(\bR\arefused\x12\x12\n" +
-	"\x04code\x18\x05 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\x12\x12\n" +
+	"\x05reply\x18\x03 \x01(\fR\x05reply\x12(\n" +
+	"\x05error\x18\v \x01(\v2\x12.kith.v1.ErrorInfoR\x05error\x12\x12\n" +
 	"\x04cost\x18\a \x03(\x04R\x04cost\x12\x18\n" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x16\n" +
 	"\x06events\x18\t \x03(\fR\x06events\x12\x1c\n" +
 	"\taudiences\x18\n" +
-	" \x03(\rR\taudiences\"\xa4\x01\n" +
+	" \x03(\rR\taudiencesJ\x04\b\x04\x10\a\"\xa4\x01\n" +
 	"\vPeerMessage\x12\x1c\n" +
 	"\theartbeat\x18\x01 \x01(\fR\theartbeat\x12+\n" +
 	"\x05moves\x18\x02 \x03(\v2\x15.kith.v1.PeerPresenceR\x05moves\x12\x18\n" +
@@ -807,6 +789,7 @@ var file_actors_pb_peer_proto_goTypes = []any{
 	(*PeerPresence)(nil), // 6: kith.v1.PeerPresence
 	(Kind)(0),            // 7: kith.v1.Kind
 	(Class)(0),           // 8: kith.v1.Class
+	(*ErrorInfo)(nil),    // 9: kith.v1.ErrorInfo
 }
 var file_actors_pb_peer_proto_depIdxs = []int32{
 	7, // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
@@ -814,12 +797,13 @@ var file_actors_pb_peer_proto_depIdxs = []int32{
 	0, // 2: kith.v1.PeerEvent.of:type_name -> kith.v1.PeerRef
 	8, // 3: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
 	4, // 4: kith.v1.PeerEntry.outcomes:type_name -> kith.v1.PeerOutcome
-	6, // 5: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	9, // 5: kith.v1.PeerOutcome.error:type_name -> kith.v1.ErrorInfo
+	6, // 6: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_peer_proto_init() }
@@ -827,6 +811,7 @@ func file_actors_pb_peer_proto_init() {
 	if File_actors_pb_peer_proto != nil {
 		return
 	}
+	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -327,11 +327,11 @@ func (x *PostAccessRequest) GetUserId() string {
 
 type PostAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                  // They may read the post. Otherwise the other fields are empty.
-	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                // Of the tribe or the page.
-	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                          // They read all comments, whoever has blocked whom.
-	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // In the thread.
-	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`                               // Why this member lacks the right COMMENT; empty: they have it.
+	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                   // They may read the post. Otherwise the other fields are empty.
+	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                 // Of the tribe or the page.
+	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                           // They read all comments, whoever has blocked whom.
+	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`  // In the thread.
+	CommentError  *ErrorInfo             `protobuf:"bytes,13,opt,name=comment_error,json=commentError,proto3" json:"comment_error,omitempty"` // Why the member cannot comment. Absent if commenting is allowed.
 	Author        string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
 	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
 	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
@@ -401,11 +401,11 @@ func (x *PostAccessResponse) GetRights() []Right_Kind {
 	return nil
 }
 
-func (x *PostAccessResponse) GetRefusal() string {
+func (x *PostAccessResponse) GetCommentError() *ErrorInfo {
 	if x != nil {
-		return x.Refusal
+		return x.CommentError
 	}
-	return ""
+	return nil
 }
 
 func (x *PostAccessResponse) GetAuthor() string {
@@ -573,7 +573,7 @@ var File_actors_feature_posts_post_items_proto protoreflect.FileDescriptor
 
 const file_actors_feature_posts_post_items_proto_rawDesc = "" +
 	"\n" +
-	"%actors/feature/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a+actors/feature/comments/comment_items.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
+	"%actors/feature/posts/post_items.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a+actors/feature/comments/comment_items.proto\x1a&actors/feature/messages/messages.proto\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xdc\x04\n" +
 	"\bPostItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
@@ -601,13 +601,13 @@ const file_actors_feature_posts_post_items_proto_rawDesc = "" +
 	"\x11PostAccessRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xd7\x02\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"\xfc\x02\n" +
 	"\x12PostAccessResponse\x12\x14\n" +
 	"\x05reads\x18\x01 \x01(\bR\x05reads\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12\x1c\n" +
 	"\tmoderates\x18\x03 \x01(\bR\tmoderates\x12+\n" +
-	"\x06rights\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x12\x18\n" +
-	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x16\n" +
+	"\x06rights\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x127\n" +
+	"\rcomment_error\x18\r \x01(\v2\x12.kith.v1.ErrorInfoR\fcommentError\x12\x16\n" +
 	"\x06author\x18\x06 \x01(\tR\x06author\x12\x18\n" +
 	"\amembers\x18\a \x01(\rR\amembers\x12\x16\n" +
 	"\x06closed\x18\b \x01(\bR\x06closed\x12\x12\n" +
@@ -617,7 +617,7 @@ const file_actors_feature_posts_post_items_proto_rawDesc = "" +
 	"\awidened\x18\v \x01(\rR\awidened\x12\x1e\n" +
 	"\n" +
 	"restricted\x18\f \x01(\bR\n" +
-	"restricted\"o\n" +
+	"restrictedJ\x04\b\x05\x10\x06\"o\n" +
 	"\x12MayReadPostRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
@@ -653,7 +653,8 @@ var file_actors_feature_posts_post_items_proto_goTypes = []any{
 	(*Forwarded)(nil),           // 10: kith.v1.Forwarded
 	(*Generated)(nil),           // 11: kith.v1.Generated
 	(Right_Kind)(0),             // 12: kith.v1.Right.Kind
-	(Readers_Kind)(0),           // 13: kith.v1.Readers.Kind
+	(*ErrorInfo)(nil),           // 13: kith.v1.ErrorInfo
+	(Readers_Kind)(0),           // 14: kith.v1.Readers.Kind
 }
 var file_actors_feature_posts_post_items_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.PostItem.role:type_name -> kith.v1.Role
@@ -664,12 +665,13 @@ var file_actors_feature_posts_post_items_proto_depIdxs = []int32{
 	11, // 5: kith.v1.PostItem.generated:type_name -> kith.v1.Generated
 	0,  // 6: kith.v1.ListPostsResponse.posts:type_name -> kith.v1.PostItem
 	12, // 7: kith.v1.PostAccessResponse.rights:type_name -> kith.v1.Right.Kind
-	13, // 8: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	13, // 8: kith.v1.PostAccessResponse.comment_error:type_name -> kith.v1.ErrorInfo
+	14, // 9: kith.v1.MayReadPostRequest.kind:type_name -> kith.v1.Readers.Kind
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_posts_post_items_proto_init() }
@@ -680,6 +682,7 @@ func file_actors_feature_posts_post_items_proto_init() {
 	file_actors_conversation_conversation_proto_init()
 	file_actors_feature_comments_comment_items_proto_init()
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -111,7 +111,7 @@ func (m *PostAccessResponse) CloneVT() *PostAccessResponse {
 	r.Reads = m.Reads
 	r.Member = m.Member
 	r.Moderates = m.Moderates
-	r.Refusal = m.Refusal
+	r.CommentError = m.CommentError.CloneVT()
 	r.Author = m.Author
 	r.Members = m.Members
 	r.Closed = m.Closed
@@ -488,6 +488,16 @@ func (m *PostAccessResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CommentError != nil {
+		size, err := m.CommentError.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x6a
+	}
 	if m.Restricted {
 		i--
 		if m.Restricted {
@@ -539,13 +549,6 @@ func (m *PostAccessResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Author)))
 		i--
 		dAtA[i] = 0x32
-	}
-	if len(m.Refusal) > 0 {
-		i -= len(m.Refusal)
-		copy(dAtA[i:], m.Refusal)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Refusal)))
-		i--
-		dAtA[i] = 0x2a
 	}
 	if len(m.Rights) > 0 {
 		var pksize2 int
@@ -840,10 +843,6 @@ func (m *PostAccessResponse) SizeVT() (n int) {
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
-	l = len(m.Refusal)
-	if l > 0 {
-		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-	}
 	l = len(m.Author)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
@@ -865,6 +864,10 @@ func (m *PostAccessResponse) SizeVT() (n int) {
 	}
 	if m.Restricted {
 		n += 2
+	}
+	if m.CommentError != nil {
+		l = m.CommentError.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1840,38 +1843,6 @@ func (m *PostAccessResponse) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field Rights", wireType)
 			}
-		case 5:
-			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Refusal", wireType)
-			}
-			var stringLen uint64
-			for shift := uint(0); ; shift += 7 {
-				if shift >= 64 {
-					return protohelpers.ErrIntOverflow
-				}
-				if iNdEx >= l {
-					return io.ErrUnexpectedEOF
-				}
-				b := dAtA[iNdEx]
-				iNdEx++
-				stringLen |= uint64(b&0x7F) << shift
-				if b < 0x80 {
-					break
-				}
-			}
-			intStringLen := int(stringLen)
-			if intStringLen < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			postIndex := iNdEx + intStringLen
-			if postIndex < 0 {
-				return protohelpers.ErrInvalidLength
-			}
-			if postIndex > l {
-				return io.ErrUnexpectedEOF
-			}
-			m.Refusal = string(dAtA[iNdEx:postIndex])
-			iNdEx = postIndex
 		case 6:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Author", wireType)
@@ -2021,6 +1992,42 @@ func (m *PostAccessResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Restricted = bool(v != 0)
+		case 13:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CommentError", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			if m.CommentError == nil {
+				m.CommentError = &ErrorInfo{}
+			}
+			if err := m.CommentError.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

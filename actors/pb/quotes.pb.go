@@ -21,19 +21,21 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A Quote says where a message is, and has its beginning. Messages.History with `around` returns the whole.
+// A Quote is a reference to a message, with an excerpt. To get the full message, call Messages.History
+// with `around`.
 type Quote struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`               // Unix milliseconds.
-	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`                // User id of the author; empty: it shows none.
-	Text           string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`            // Up to 240 characters in one line, with "…" if it is cut.
-	Type           string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`            // The name of its field in Content: "text", "image", "voice", …
-	Forwarded      bool                   `protobuf:"varint,7,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // These are not the author's own words.
-	Generated      bool                   `protobuf:"varint,8,opt,name=generated,proto3" json:"generated,omitempty"` // A model has written them.
-	// Only for a comment, whose conversation is a thread: the id of the tribe or the page, and the seq of the post.
-	ParentId      uint64 `protobuf:"varint,9,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`
+	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`                // The author's user ID. Empty if the message shows no author.
+	Text           string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`            // A single line of up to 240 characters, ending in "…" if truncated.
+	Type           string                 `protobuf:"bytes,6,opt,name=type,proto3" json:"type,omitempty"`            // The name of the Content field that is set, such as "text", "image" or "voice".
+	Forwarded      bool                   `protobuf:"varint,7,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // Whether the message was forwarded.
+	Generated      bool                   `protobuf:"varint,8,opt,name=generated,proto3" json:"generated,omitempty"` // Whether a language model wrote the message.
+	// For a comment, the ID of the tribe or page that contains the post.
+	ParentId uint64 `protobuf:"varint,9,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`
+	// For a comment, the seq of the post.
 	Post          uint64 `protobuf:"varint,10,opt,name=post,proto3" json:"post,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -49,7 +49,7 @@ func (p *printer) outcome(out entity.Outcome) {
 	case out.Duplicate:
 		p.line("processed before")
 	case out.Err != nil:
-		p.line("refused %s: %s", out.Err.Code, out.Err.Msg)
+		p.line("refused %s %s: %s", out.Err.Code, out.Err.Reason, out.Err.Msg)
 	default:
 		p.reply(out)
 	}

@@ -525,7 +525,7 @@ func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 		if reply := s.externalReplies[q.Method]; reply != nil {
 			q.Answer(reply, nil)
 		} else if q.To.IsExternal() {
-			q.Answer(nil, entity.Errorf(entity.Overloaded, "the server outside does not answer"))
+			q.Answer(nil, entity.ErrServerOverloaded)
 		} else {
 			inside = append(inside, q)
 		}

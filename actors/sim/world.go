@@ -231,7 +231,7 @@ func (w *world) Answer(q *entity.PendingAsk, done func()) {
 	case 1:
 		w.After(5*time.Second, answer)
 	case 2:
-		q.Answer(nil, entity.Errorf(entity.Overloaded, "the server does not answer"))
+		q.Answer(nil, entity.ErrServerOverloaded)
 		done()
 	default:
 		w.queries = append(w.queries, answer)

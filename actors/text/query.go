@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"kith/actors/entity"
 )
 
 const (
@@ -52,7 +50,7 @@ type Word struct {
 // ParseQuery returns the phrases that somebody has typed.
 func ParseQuery(typed string, m MatchOptions) (*Query, error) {
 	if len(typed) > utf8.UTFMax*maxQueryChars || utf8.RuneCountInString(typed) > maxQueryChars || len(strings.Fields(typed)) > maxQueryWords {
-		return nil, entity.Errorf(entity.TooLarge, "search for at most %d words and %d characters", maxQueryWords, maxQueryChars)
+		return nil, errSearchQueryTooLong.With(maxQueryWords, maxQueryChars)
 	}
 	p := &Query{stems: StemCache{limit: maxTextStems}}
 	for i, part := range strings.Split(strings.Map(plainQuotes, typed), `"`) {

@@ -76,5 +76,8 @@ func DeviceOnProbation(v entity.Viewer, id string) bool {
 // KnownDevices records how each device signed in.
 var KnownDevices = entity.TableBy[pb.KnownDeviceKey]()
 
-// FormatTime formats a time in Unix milliseconds for error messages, such as "2026-01-02 15:04 UTC".
-func FormatTime(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04 UTC") }
+// TimeLabel returns a time in Unix milliseconds as an error parameter, whose value is in RFC 3339 form.
+func TimeLabel(at int64) entity.Label {
+	t := time.UnixMilli(at).UTC()
+	return entity.Label{Value: t.Format(time.RFC3339), Text: t.Format("2006-01-02 15:04 UTC")}
+}

@@ -24,13 +24,12 @@ import (
 	"kith/loadtest/exit"
 )
 
-// commandLine has the flags of the program.
 type commandLine struct {
 	Out     string   `placeholder:"NAME" help:"Also write NAME.md, NAME.json and NAME.svg."`
-	Servers []string `placeholder:"KEY" help:"Only these: ${servers}. Default: all that are installed."`
-	Loads   []string `placeholder:"KEY" help:"Only these: direct-1, direct-8, group, idle."`
-	Dir     string   `type:"existingdir" placeholder:"DIR" help:"Folder for the stores, on the disk to measure. Default: the folder for temporary files."`
-	Kith    string   `default:"kith" placeholder:"PROGRAM" help:"The Kith to measure. Default: the one that has started this."`
+	Servers []string `placeholder:"KEY" help:"Servers to test: ${servers}. Default: all installed servers."`
+	Loads   []string `placeholder:"KEY" help:"Workloads to run: direct-1, direct-8, group, idle."`
+	Dir     string   `type:"existingdir" placeholder:"DIR" help:"Directory for the servers' data, on the disk under test. Default: the system's temporary directory."`
+	Kith    string   `default:"kith" placeholder:"PROGRAM" help:"Kith binary to test. Default: the binary that started this command."`
 	compare.Sizes
 }
 
@@ -68,8 +67,8 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		return err
 	}
 	const writable = 2                                                                   // for access(2)
-	if err := syscall.Access(filepath.Dir(c.Out), writable); c.Out != "" && err != nil { // Now, and not after ten minutes.
-		return exit.Errorf(exit.Result, "cannot write into %s: %w", filepath.Dir(c.Out), err)
+	if err := syscall.Access(filepath.Dir(c.Out), writable); c.Out != "" && err != nil { // Fail before the long run.
+		return exit.Errorf(exit.Result, "cannot write to %s: %w", filepath.Dir(c.Out), err)
 	}
 	comparison, err := compare.Run(ctx, kinds, loads, c.Dir, progress)
 	if err != nil {
@@ -79,11 +78,11 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	return errors.Join(comparison.Err(), exit.With(exit.Result, errors.Join(err, save(c.Out, comparison))))
 }
 
-// choose returns the things whose keys are wanted, or all if none is.
+// choose returns the items whose keys are in wanted, or all items if wanted is empty.
 func choose[T any](flag string, wanted []string, all []T, key func(T) string) ([]T, error) {
 	for _, w := range wanted {
 		if !slices.ContainsFunc(all, func(t T) bool { return key(t) == w }) {
-			return nil, exit.Errorf(exit.Usage, "%s has %q, which is none of %s", flag, w, keys(all, key))
+			return nil, exit.Errorf(exit.Usage, "%s: unknown value %q; expected one of %s", flag, w, keys(all, key))
 		}
 	}
 	return slices.DeleteFunc(all, func(t T) bool { return len(wanted) > 0 && !slices.Contains(wanted, key(t)) }), nil

@@ -1,4 +1,5 @@
-// What the pages of the documentation do: find a method, copy code, and try a call. They can be read without it.
+// Adds method search, copy buttons and the "Try it" form to the documentation. The pages are readable
+// without this script.
 
 const one = (selector) => document.querySelector(selector);
 const all = (selector, within = document) => [...within.querySelectorAll(selector)];
@@ -21,7 +22,7 @@ function listing(pre) {
   colour(code, pre.closest('#snippets') ? code.textContent.replace('http://127.0.0.1:8000', location.origin) : code.textContent);
   const box = make('div', 'listing', '');
   const copy = make('button', 'button little', 'Copy');
-  pre.tabIndex = 0; // So that keys can scroll it.
+  pre.tabIndex = 0; // Allows scrolling with the keyboard.
   pre.replaceWith(box);
   box.append(pre, copy);
   copy.onblur = () => { copy.textContent = 'Copy'; };
@@ -29,7 +30,7 @@ function listing(pre) {
     try {
       await navigator.clipboard.writeText(code.textContent);
       copy.textContent = 'Copied';
-    } catch { // Pages without TLS have no clipboard.
+    } catch { // The Clipboard API requires a secure context.
       getSelection().selectAllChildren(code);
       copy.textContent = 'Selected';
     }
@@ -64,12 +65,16 @@ function show(mood, status, text) {
   one('#result').replaceChildren(make('span', `chip ${mood}`, status), pre);
 }
 
-/** trial runs the form. The token is only ever in its field and in the header of a call. */
+/**
+ * trial sets up the "Try it" form. The token is never stored, and is sent only in the Authorization
+ * header.
+ */
 function trial(form) {
-  // A development server that is reached by another name is behind a proxy, and may have real users.
+  // Skip the confirmation only on localhost. Under any other host name, a development server is behind a
+  // proxy and may have real users.
   if ('development' in form.dataset && ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname)) one('#real')?.remove();
   addEventListener('pagehide', () => { form.reset(); one('#result').replaceChildren(); });
-  let open; // The call that may or may not have happened: to send it again is a retry.
+  let open; // The last request, while its outcome is unknown. Resending it reuses its idempotency key.
   form.onsubmit = async (event) => {
     event.preventDefault();
     const body = one('#try-json').value;
@@ -77,23 +82,23 @@ function trial(form) {
     const headers = { 'Content-Type': 'application/json' };
     if (one('#token')) headers.Authorization = `Bearer ${one('#token').value.trim()}`;
     if ('retried' in form.dataset && !body.includes('"request_id"')) headers['Idempotency-Key'] = open.id;
-    if (one('#real')) one('#real input').checked = false; // It counts for one call.
+    if (one('#real')) one('#real input').checked = false; // Each request needs its own confirmation.
     one('#result').replaceChildren(make('span', 'chip', 'Sending…'));
     try {
-      // Without cookies: the one of the web client must be neither used nor replaced.
+      // Omit credentials, so that the request neither sends nor overwrites the web client's cookie.
       const response = await fetch(`/v1/${form.dataset.method}`, { method: 'POST', headers, body, credentials: 'omit', redirect: 'error' });
       const reply = await response.json();
       if (response.status < 500) open = undefined;
       show(response.ok ? 'good' : 'bad', `${response.status} ${response.ok ? 'OK' : reply.code}`, JSON.stringify(reply, null, 2));
     } catch {
-      show('bad', 'No reply', 'Check the connection and the token, and send it again.');
+      show('bad', 'No response', 'Check your connection and token, then try again.');
     }
   };
 }
 
 try {
-  document.documentElement.dataset.theme = localStorage.getItem('kith-theme') ?? 'system'; // As chosen in the web client.
-} catch { /* Without storage nothing was chosen. */ }
+  document.documentElement.dataset.theme = localStorage.getItem('kith-theme') ?? 'system'; // Follow the web client's theme.
+} catch { /* Keep the default theme if localStorage is unavailable. */ }
 all('pre').forEach(listing);
 tabs();
 one('#find').oninput = find;

@@ -8,29 +8,28 @@ import (
 	"kith/actors/entity"
 )
 
-// DefaultCacheSize is the default size of a Cache. 16,384 tokens take about 3 MB. They are
-// enough for 10,000 connections and for everybody who calls the HTTP API within a minute.
+// DefaultCacheSize is the default number of tokens in a Cache. It uses about 3 MB, and covers 10,000
+// connections plus the recent callers of the HTTP API.
 const DefaultCacheSize = 16384
 
-// Cache is a Verifier that remembers the tokens it has accepted. Clients send the same
-// token with each HTTP request and each reconnect, and a lookup takes 1 µs instead of 110
-// µs for the signature. Only valid tokens are cached, by their hash, so invalid ones cannot
-// evict them. It is safe for concurrent use.
+// Cache is an LRU cache of the tokens that a Verifier has accepted. A lookup takes 1 µs, compared with 110
+// µs for a signature check. Invalid tokens are not cached, so they cannot evict valid ones. It is safe for
+// concurrent use.
 type Cache struct {
 	verifier *Verifier
-	limit    int // tokens
+	limit    int // maximum number of tokens
 
 	mu      sync.Mutex // guards the fields below
 	byHash  map[tokenHash]int32
-	entries []cacheEntry // linked into a ring; every idle connection has one, so they are kept small: 140 bytes instead of 310
-	free    []int32      // entries that hold no token
-	recent  int32        // the most recently used entry; noEntry: the cache is empty
+	entries []cacheEntry // a ring linked by index, which cuts an entry from 310 to 140 bytes
+	free    []int32      // indexes of unused entries
+	recent  int32        // index of the most recently used entry, or noEntry
 }
 
 // A tokenHash is half of a SHA-256 hash, which is enough to make collisions infeasible.
 type tokenHash [sha256.Size / 2]byte
 
-// noEntry is an index that means that there is no entry.
+// noEntry is the value of Cache.recent when the cache is empty.
 const noEntry = -1
 
 // cacheEntry is an accepted token.
@@ -38,11 +37,11 @@ type cacheEntry struct {
 	hash           tokenHash
 	caller         entity.Caller
 	keyStatus      *KeyStatus
-	issued         int64  // as in a Lease
-	expires, until int64  // Unix milliseconds; from until on, the token is refused
-	before, after  int32  // neighbours in the ring: the next more recently and the next less recently used entry
-	phone          uint64 // as in a Lease
-	born           uint32 // as in a Lease
+	issued         int64  // see Lease.Issued
+	expires, until int64  // Unix milliseconds; until includes the tenant's leeway
+	before, after  int32  // indexes of the more and the less recently used neighbor
+	phone          uint64 // see Lease.Phone
+	born           uint32 // see Lease.Born
 }
 
 // NewCache returns a Cache in front of v that holds at most limit tokens.
@@ -50,9 +49,8 @@ func NewCache(v *Verifier, limit int) *Cache {
 	return &Cache{verifier: v, limit: max(1, limit), byHash: map[tokenHash]int32{}, recent: noEntry}
 }
 
-// Verify does the same as Verifier.Verify. If the key of a cached token was removed, the
-// token is checked again. If it is no longer valid, the error is ErrExpired, because the
-// token was valid once.
+// Verify is like [Verifier.Verify], but uses the cache. A cached token whose key has been removed is
+// verified again. If that fails, Verify returns ErrExpired so that the client gets a new token.
 func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	if len(token) > MaxTokenBytes {
 		return c.verifier.Verify(token)
@@ -94,12 +92,11 @@ func (c *Cache) lookup(hash tokenHash) (known cacheEntry, ok bool) {
 	return c.entries[i], true
 }
 
-// remember adds a token. If the cache is full, it first removes the least recently used
-// one.
+// remember adds a token, evicting the least recently used entry if the cache is full.
 func (c *Cache) remember(t cacheEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i, ok := c.byHash[t.hash]; ok { // Another request added it at the same time, or its key has changed.
+	if i, ok := c.byHash[t.hash]; ok { // A concurrent request added the token, or its key has changed.
 		t.before, t.after = c.entries[i].before, c.entries[i].after
 		c.entries[i] = t
 		return

@@ -15,36 +15,36 @@ import (
 // privateType is the PEM type of a private key in PKCS #8.
 const privateType = "PRIVATE KEY"
 
-// OwnKeyPath returns the path of the private key that the server made for a tenant.
+// OwnKeyPath returns the path of a tenant's server-generated private key in the data directory.
 func OwnKeyPath(data, tenant string) string {
 	return filepath.Join(data, "keys", tenant+".key")
 }
 
-// MakeOwnKey writes a new private key to path, which only its owner can read. If the file
-// exists, it does nothing. A power failure leaves either the whole key or no file.
+// MakeOwnKey generates an Ed25519 private key and writes it atomically to path, readable only by the
+// owner. It does nothing if the file exists.
 func MakeOwnKey(path string) error {
 	seed := make([]byte, ed25519.SeedSize)
-	_, _ = rand.Read(seed) // It never fails.
+	_, _ = rand.Read(seed) // rand.Read never fails.
 	return MakeOwnKeyFrom(path, seed)
 }
 
-// MakeOwnKeyFrom is MakeOwnKey for the key that follows from 32 secret bytes.
+// MakeOwnKeyFrom is like MakeOwnKey, but derives the key from a secret 32-byte seed.
 func MakeOwnKeyFrom(path string, seed []byte) error {
 	if _, err := os.Lstat(path); err == nil {
 		return nil
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed))
 	if err != nil {
-		return fmt.Errorf("encode a key: %w", err)
+		return fmt.Errorf("encode key: %w", err)
 	}
 	if err := keyfile.Make(path, pem.EncodeToMemory(&pem.Block{Type: privateType, Bytes: der})); err != nil {
-		return fmt.Errorf("write a key: %w", err)
+		return fmt.Errorf("write key: %w", err)
 	}
 	return nil
 }
 
-// ReadOwnKey reads a private key that MakeOwnKey wrote. It refuses a file that other users
-// can read, because they could have signed tokens with the key.
+// ReadOwnKey reads a private key written by MakeOwnKey. It rejects a file that other users can read,
+// because they could forge tokens.
 func ReadOwnKey(path string) (ed25519.PrivateKey, error) {
 	text, err := keyfile.ReadPrivate(path)
 	if err != nil {
@@ -52,7 +52,7 @@ func ReadOwnKey(path string) (ed25519.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != privateType {
-		return nil, fmt.Errorf("%s has no PEM block %q", path, privateType)
+		return nil, fmt.Errorf("%s contains no %q PEM block", path, privateType)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -60,12 +60,12 @@ func ReadOwnKey(path string) (ed25519.PrivateKey, error) {
 	}
 	private, ok := key.(ed25519.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("%s has a %T; an Ed25519 key is needed", path, key)
+		return nil, fmt.Errorf("%s contains a %T; expected an Ed25519 key", path, key)
 	}
 	return private, nil
 }
 
-// ReadSecretKey reads a secret for HS256. Only its owner may have access to the file.
+// ReadSecretKey reads an HS256 secret from a file, which must be accessible only to its owner.
 func ReadSecretKey(path string) (Key, error) {
 	text, err := keyfile.ReadPrivate(path)
 	if err != nil {
@@ -75,8 +75,8 @@ func ReadSecretKey(path string) (Key, error) {
 	return key, inFile(path, err)
 }
 
-// ReadSecret reads a secret that callers send to prove who they are. The same rules apply
-// to it as to a secret for HS256.
+// ReadSecret reads a shared secret that callers authenticate with. The file must meet the same
+// requirements as for ReadSecretKey.
 func ReadSecret(path string) ([]byte, error) {
 	key, err := ReadSecretKey(path)
 	if err != nil {

@@ -15,8 +15,7 @@ import (
 	"sync/atomic"
 )
 
-// The algorithms that a key can be bound to, by their names in a token. "none" is
-// deliberately missing.
+// Supported signature algorithms, as named in a token's alg header. "none" is deliberately omitted.
 const (
 	EdDSA = "EdDSA"
 	HS256 = "HS256"
@@ -28,31 +27,31 @@ const (
 // RFC 7518 §3.2 requires. A shorter secret could be guessed from a single token.
 const minSecretBytes = 32
 
-// minRSABits is the minimum of RFC 7518 §3.3. maxRSABits keeps verification fast: with a
-// huge key, each token would take a second.
+// Limits on the size of RSA keys. RFC 7518 §3.3 requires the minimum. The maximum keeps verification fast,
+// since a huge key could take a second per token.
 const (
 	minRSABits = 2048
 	maxRSABits = 8192
 )
 
-// A Key verifies tokens of exactly one algorithm. The functions that make a Key check
-// that its material fits the algorithm.
+// A Key verifies tokens signed with exactly one algorithm. Its constructors check that the key material
+// matches the algorithm.
 type Key struct {
-	ID        string // the key id (kid) in tokens; empty: tokens need not have one
+	ID        string // matches a token's kid header; if empty, the header is optional
 	Algorithm string
 	material  any        // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
-	own       bool       // the server signs access tokens with it
-	keyStatus *KeyStatus // set by the Verifier that has the key
+	own       bool       // whether the server signs access tokens with this key
+	keyStatus *KeyStatus // set when the key is added to a Verifier
 }
 
 // KeyStatus reports whether a key was removed from its tenant. A connection holds the KeyStatus of
 // its token's key and is closed when the key is revoked. A nil KeyStatus is never revoked.
 type KeyStatus struct {
 	revoked atomic.Bool
-	own     bool // as in its Key
+	own     bool // see Key.own
 }
 
-// Revoked reports whether the tenant no longer has the key.
+// Revoked reports whether the key has been removed from its tenant.
 func (s *KeyStatus) Revoked() bool { return s != nil && s.revoked.Load() }
 
 // Revoke marks the key as removed.
@@ -95,66 +94,64 @@ func OwnKey(private ed25519.PrivateKey) Key {
 	return Key{Algorithm: EdDSA, material: private.Public().(ed25519.PublicKey)}
 }
 
-// SecretKey makes a key for HS256. Line ends after the secret are removed, because
-// editors add them.
+// SecretKey returns an HS256 key for a secret of at least 32 bytes. It trims trailing newlines, which
+// editors often add.
 func SecretKey(secret []byte) (Key, error) {
 	secret = bytes.TrimRight(secret, "\r\n")
 	if bytes.Contains(secret, []byte("-----BEGIN ")) {
-		return Key{}, errors.New("it is a PEM key, but a secret for HS256 must be random bytes")
+		return Key{}, errors.New("found a PEM key, but an HS256 secret must be random bytes")
 	}
 	if len(secret) < minSecretBytes {
-		return Key{}, fmt.Errorf("a secret for HS256 must have at least %d bytes, and this has %d; make one with `openssl rand -hex 32`",
+		return Key{}, fmt.Errorf("an HS256 secret must be at least %d bytes, got %d; generate one with `openssl rand -hex 32`",
 			minSecretBytes, len(secret))
 	}
 	return Key{Algorithm: HS256, material: bytes.Clone(secret)}, nil
 }
 
-// PublicKey makes a key for the algorithm EdDSA, RS256 or ES256 from a PEM block "PUBLIC
-// KEY".
+// PublicKey parses a PEM "PUBLIC KEY" block into a key for algorithm, which must be EdDSA, RS256 or ES256.
 func PublicKey(algorithm string, text []byte) (Key, error) {
 	block, rest := pem.Decode(text)
 	switch {
 	case block == nil:
-		return Key{}, errors.New("it has no PEM block")
+		return Key{}, errors.New("no PEM block found")
 	case block.Type != "PUBLIC KEY":
-		return Key{}, fmt.Errorf("its PEM block is a %q; it must be a \"PUBLIC KEY\", and a private key must not be here", block.Type)
+		return Key{}, fmt.Errorf("found a %q PEM block; expected \"PUBLIC KEY\" (do not use a private key here)", block.Type)
 	case len(bytes.TrimSpace(rest)) > 0:
-		return Key{}, errors.New("it has more than one PEM block")
+		return Key{}, errors.New("found more than one PEM block")
 	}
 	public, err := x509.ParsePKIXPublicKey(block.Bytes)
 	if err != nil {
-		return Key{}, fmt.Errorf("read its public key: %w", err)
+		return Key{}, fmt.Errorf("parse public key: %w", err)
 	}
 	key, err := publicKey("", public)
 	if err != nil {
 		return Key{}, err
 	}
 	if key.Algorithm != algorithm {
-		return Key{}, fmt.Errorf("it has a key for %s, not for %s", key.Algorithm, algorithm)
+		return Key{}, fmt.Errorf("found a key for %s, not for %s", key.Algorithm, algorithm)
 	}
 	return key, nil
 }
 
-// publicKey makes a Key, bound to the only algorithm supported for this type of public
-// key.
+// publicKey returns a Key bound to the one algorithm that is supported for the type of public.
 func publicKey(id string, public any) (Key, error) {
 	switch public := public.(type) {
 	case ed25519.PublicKey:
 		return Key{ID: id, Algorithm: EdDSA, material: public}, nil
 	case *ecdsa.PublicKey:
 		if public.Curve != elliptic.P256() {
-			return Key{}, fmt.Errorf("its curve is %s; ES256 needs P-256", public.Curve.Params().Name)
+			return Key{}, fmt.Errorf("unsupported curve %s; ES256 requires P-256", public.Curve.Params().Name)
 		}
 		return Key{ID: id, Algorithm: ES256, material: public}, nil
 	case *rsa.PublicKey:
 		if bits := public.N.BitLen(); bits < minRSABits || bits > maxRSABits {
-			return Key{}, fmt.Errorf("it has an RSA key of %d bits; %d to %d are accepted", bits, minRSABits, maxRSABits)
+			return Key{}, fmt.Errorf("the RSA key is %d bits; it must be %d to %d bits", bits, minRSABits, maxRSABits)
 		}
 		if public.E < 3 || public.E%2 == 0 {
-			return Key{}, errors.New("its RSA exponent is not an odd number of at least 3")
+			return Key{}, errors.New("the RSA exponent must be odd and at least 3")
 		}
 		return Key{ID: id, Algorithm: RS256, material: public}, nil
 	default:
-		return Key{}, fmt.Errorf("it has a %T; Ed25519, P-256 and RSA keys are accepted", public)
+		return Key{}, fmt.Errorf("unsupported key type %T; use Ed25519, P-256 or RSA", public)
 	}
 }

@@ -21,14 +21,14 @@ type Claims struct {
 	Expires  int64  `json:"exp"`
 }
 
-// Mint signs a token with the given claims. It is for operators. A product with accounts of its own signs
-// their tokens itself, because it can identify them.
+// Mint signs a token with the given claims, using EdDSA. It is intended for operators: an app that manages
+// its own accounts signs its own tokens.
 func Mint(private ed25519.PrivateKey, c Claims) (string, error) {
 	return c.sign(jwt.SigningMethodEdDSA, private)
 }
 
-// AccessKey returns the key for the tokens of people who sign in here. Only this server reads them, so it
-// is a secret for HS256: that saves 40 µs when one is signed, and 100 µs when it is verified.
+// AccessKey derives the key that verifies access tokens from the built-in sign-in. Only this server
+// verifies those tokens, so they use HS256, which saves 40 µs per signature and 100 µs per verification.
 func AccessKey(private ed25519.PrivateKey) Key {
 	secret := sha256.Sum256(append([]byte("access tokens "), private.Seed()...))
 	return Key{Algorithm: HS256, material: secret[:], own: true}

@@ -19,60 +19,48 @@ import (
 	"kith/actors/policy"
 )
 
-// MaxTokenBytes bounds a token. 8 KiB: the usual limit of proxies for a header, and more
-// than a token needs that only identifies a user.
+// MaxTokenBytes limits the size of a token. It matches the usual header size limit of proxies.
 const MaxTokenBytes = 8 << 10
 
-// maxKidBytes bounds a key id. 256: thumbprints have 43 bytes, and URLs fit.
+// maxKidBytes limits the length of a key id. It leaves room for a 43-byte thumbprint or a URL.
 const maxKidBytes = 256
 
 // maxUnixSeconds is the end of the year 9999, the last one that package time can format.
 const maxUnixSeconds = 253402300799
 
-// ErrExpired is returned by Verify for a token that was valid once. The client should get
-// a new token and try again. Compare with == or errors.Is.
-var ErrExpired = entity.Errorf(entity.Unauthorized, "the token has expired")
-
-// ErrUnknownKey is returned for a token whose key id is not one of its tenant's keys: it
-// was never added, not added yet, or removed. If the tenant's keys have changed, the client
-// needs a new token.
-var ErrUnknownKey = entity.Errorf(entity.Unauthorized, "the token's key id (kid) is not one of its tenant's keys")
-
-// Renewable reports whether a client that was refused with err can succeed with a new
-// token.
+// Renewable reports whether a client can recover from err by getting a new token.
 func Renewable(err *entity.Error) bool { return err == ErrExpired || err == ErrUnknownKey }
 
-// A Tenant has the data of a tenant that a Verifier needs.
+// A Tenant contains the settings that a Verifier needs to check one tenant's tokens.
 type Tenant struct {
-	Name     string        // the claim "tenant" of its tokens
-	Number   entity.Tenant // its number in the names of entities
-	Audience string        // tokens must have it in the claim "aud"; empty: "aud" is ignored
+	Name     string        // matches the "tenant" claim
+	Number   entity.Tenant // identifies the tenant in entity refs
+	Audience string        // required in the "aud" claim; if empty, the claim is ignored
 	Keys     []Key         // at least one
 	Policy   *policy.Policy
 }
 
-// A Lease limits how long a client may keep open what it opened with a token, such as a
-// connection.
+// A Lease describes a verified token. A connection opened with the token may stay open until the lease
+// expires or its key is revoked.
 type Lease struct {
 	Expires   time.Time
-	Issued    int64 // the token's claim "iat" in Unix seconds; 0: it has none
+	Issued    int64 // "iat" claim in Unix seconds, or 0 if absent
 	KeyStatus *KeyStatus
-	Born      uint32 // the token's claim "birthdate", as in pb.ConnectDeviceRequest; 0: it has none
-	Phone     uint64 // the digits of a verified phone number in the token; 0: it has none
+	Born      uint32 // "birthdate" claim as YYYYMMDD, or 0 if absent
+	Phone     uint64 // digits of the verified phone number, or 0 if absent
 }
 
-// Describe adds what the token says about the device and its user to the call that registers
-// them.
+// Describe copies the token's claims into the request that registers the device.
 func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
 	req.IssuedAt, req.BirthDate, req.PhoneNumber = l.Issued, l.Born, l.Phone
 	req.OwnToken = l.KeyStatus != nil && l.KeyStatus.own
 }
 
-// Required returns the error for a device that was registered, but whose user has to do
-// something before they can use the server. reply is that of Devices.Connect or Users.ActAs.
+// Required returns an error if the user must meet a requirement, such as accepting the terms, before using
+// the server. reply is the reply from Devices.Connect or Users.ActAs.
 func Required(reply proto.Message) *entity.Error {
-	if r, ok := reply.(interface{ GetRequired() string }); ok && r.GetRequired() != "" {
-		return entity.Errorf(entity.Restricted, "%s", r.GetRequired())
+	if r, ok := reply.(interface{ GetRequired() *pb.ErrorInfo }); ok {
+		return entity.ErrorFromProto(r.GetRequired())
 	}
 	return nil
 }
@@ -86,8 +74,8 @@ type Verifier struct {
 	// that are valid at any time from now to Latest are accepted. Nil means that the clock
 	// is correct. Set it before the first call of Verify.
 	Latest func() time.Time
-	// OnPersonalID is told the name of a tenant whose token has a mail address or a phone number as its user
-	// id. It may be nil. Set it before the first call of Verify.
+	// OnPersonalID, if not nil, is called when a token uses an email address or a phone number as its user
+	// id. Set it before the first call to Verify.
 	OnPersonalID func(tenant string)
 
 	replaceMu sync.Mutex               // held by Replace
@@ -101,7 +89,7 @@ func NewVerifier(tenants []Tenant, now func() time.Time) (*Verifier, error) {
 		parser: jwt.NewParser(
 			jwt.WithValidMethods([]string{EdDSA, HS256, RS256, ES256}),
 			jwt.WithStrictDecoding(),
-			jwt.WithoutClaimsValidation(), // checkTimes and caller check them, with better error messages.
+			jwt.WithoutClaimsValidation(), // checkTimes and caller validate the claims with better errors.
 		),
 	}
 	var all []Tenant
@@ -128,8 +116,8 @@ func find(tenants []Tenant, name string) (int, bool) {
 	return slices.BinarySearchFunc(tenants, name, func(t Tenant, name string) int { return strings.Compare(t.Name, name) })
 }
 
-// check refuses ambiguous keys. It also refuses an HS256 secret that another tenant has
-// too, because each tenant could sign tokens for the other's users.
+// check rejects ambiguous keys. It also rejects an HS256 secret shared with another tenant, because either
+// tenant could forge tokens for the other's users.
 func (t Tenant) check(others []Tenant) error {
 	if err := checkKeys(t.Keys); err != nil {
 		return fmt.Errorf("tenant %q: %w", t.Name, err)
@@ -150,17 +138,16 @@ func SharedSecret(some, others []Key) bool {
 	})
 }
 
-// Replace changes the keys and the audience of a tenant. The changes apply to all tokens
-// that are checked afterwards. Each removed key is revoked, which closes everything
-// that was opened with its tokens. If the audience changes, all old keys are revoked;
-// clients can then connect again. After an error, nothing has changed.
+// Replace updates a tenant's keys and audience, and returns the number of keys added and removed. Removed
+// keys are revoked, which closes the connections that use their tokens. Changing the audience revokes all
+// previous keys, so clients must reconnect. On error, nothing changes.
 func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 	v.replaceMu.Lock()
 	defer v.replaceMu.Unlock()
 	all := slices.Clone(*v.tenants.Load())
 	i, ok := find(all, t.Name)
 	if !ok {
-		return 0, 0, fmt.Errorf("there is no tenant %q", t.Name)
+		return 0, 0, fmt.Errorf("unknown tenant %q", t.Name)
 	}
 	if err := t.check(all); err != nil {
 		return 0, 0, err
@@ -177,7 +164,7 @@ func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 		added++
 	}
 	all[i] = t
-	v.tenants.Store(&all) // Before the Trusts end, so that no new connection uses a removed key.
+	v.tenants.Store(&all) // Store before revoking, so that no new connection uses a removed key.
 	for _, k := range old.Keys {
 		if !slices.ContainsFunc(t.Keys, func(now Key) bool { return now.keyStatus == k.keyStatus }) {
 			k.keyStatus.Revoke()
@@ -187,10 +174,10 @@ func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 	return added, gone, nil
 }
 
-// checkKeys refuses unusable keys, and a set in which a token could match two keys.
+// checkKeys returns an error if a key is unusable or if a token could match two keys.
 func checkKeys(keys []Key) error {
 	if len(keys) == 0 {
-		return errors.New("it has no key to verify tokens with")
+		return errors.New("no key is configured to verify tokens")
 	}
 	for i, k := range keys {
 		if err := k.check(); err != nil {
@@ -198,16 +185,15 @@ func checkKeys(keys []Key) error {
 		}
 		for _, other := range keys[:i] {
 			if other.ID == k.ID && (k.ID != "" || other.Algorithm == k.Algorithm) {
-				return fmt.Errorf("two of its keys have the key id %q (%s and %s)", k.ID, other.Algorithm, k.Algorithm)
+				return fmt.Errorf("two keys share the key id %q (%s and %s)", k.ID, other.Algorithm, k.Algorithm)
 			}
 		}
 	}
 	return nil
 }
 
-// Verify returns the caller whom the token identifies, and how long the token is valid. An
-// expired token is refused with ErrExpired, any other invalid token with Unauthorized and a
-// sentence that describes the problem. The sentence never contains parts of the token.
+// Verify checks a token and returns its caller and lease. It returns ErrExpired for an expired token, and
+// another Unauthorized error for any other invalid token. Errors never contain any part of the token.
 func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	t, err := v.verify(token)
 	return t.caller, t.lease, err
@@ -217,22 +203,22 @@ func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 type verifiedToken struct {
 	caller entity.Caller
 	lease  Lease
-	until  time.Time // when the token is refused: its expiry time plus the tenant's leeway
+	until  time.Time // expiry time plus the tenant's leeway
 }
 
 func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 	if token == "" {
-		return verifiedToken{}, unauthorized("there is no token")
+		return verifiedToken{}, ErrTokenRequired
 	}
 	if len(token) > MaxTokenBytes {
-		return verifiedToken{}, unauthorized("the token is longer than %d bytes", MaxTokenBytes)
+		return verifiedToken{}, errTokenTooLong.With(MaxTokenBytes)
 	}
 	if strings.HasPrefix(token, serverKeyPrefix) {
-		return verifiedToken{}, unauthorized("a server key works over HTTP only")
+		return verifiedToken{}, errServerKeyHTTPOnly
 	}
-	// The base64 decoder ignores line ends, but a token must not have any.
+	// Reject newlines here, because the base64 decoder ignores them.
 	if strings.ContainsAny(token, "\r\n") {
-		return verifiedToken{}, unauthorized("the token is not a JWT")
+		return verifiedToken{}, errTokenMalformed
 	}
 	claims := jwt.MapClaims{}
 	var tenant *Tenant
@@ -265,7 +251,7 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 		return verifiedToken{}, refused
 	}
 	lease := Lease{Expires: expires, KeyStatus: keyStatus, Born: born, Phone: phoneNumber(claims)}
-	if issued, said, _ := timeClaim(claims, "iat"); said { // checkTimes has checked it.
+	if issued, said, _ := timeClaim(claims, "iat"); said { // Already validated by checkTimes.
 		lease.Issued = issued.Unix()
 	}
 	return verifiedToken{caller, lease, expires.Add(entity.TokenLeeway.Of(tenant.Policy))}, nil
@@ -278,28 +264,24 @@ func (v *Verifier) latest() time.Time {
 	return v.Latest()
 }
 
-func unauthorized(format string, args ...any) *entity.Error {
-	return entity.Errorf(entity.Unauthorized, format, args...)
-}
-
-// refusal turns an error of the parser into a sentence for the client. The parser's own
-// text is neither sent nor logged, because it may contain parts of the token.
+// refusal converts a JWT parser error to a client error. The parser's message is never sent or logged,
+// because it may contain parts of the token.
 func refusal(err error) *entity.Error {
 	var ours *entity.Error
 	switch {
 	case errors.As(err, &ours):
 		return ours
 	case errors.Is(err, jwt.ErrTokenMalformed):
-		return unauthorized("the token is not a JWT")
+		return errTokenMalformed
 	case errors.Is(err, jwt.ErrTokenUnverifiable):
-		return unauthorized("the token's algorithm is not one of EdDSA, ES256, RS256 and HS256")
+		return errTokenHeaderInvalid.With("alg", "must be EdDSA, ES256, RS256 or HS256")
 	default:
-		return unauthorized("the token's signature is not valid")
+		return errTokenSignatureInvalid
 	}
 }
 
-// tenant returns the tenant that the token claims. The claim is not verified yet. It only
-// determines which keys have to verify the token.
+// tenant returns the tenant named in claims. The claims are not verified yet, so the result only selects
+// the keys to verify the token with.
 func (v *Verifier) tenant(claims jwt.MapClaims) (*Tenant, error) {
 	all := *v.tenants.Load()
 	name, ok, err := stringClaim(claims, "tenant")
@@ -307,32 +289,32 @@ func (v *Verifier) tenant(claims jwt.MapClaims) (*Tenant, error) {
 	case err != nil:
 		return nil, err
 	case !ok && len(all) != 1:
-		return nil, unauthorized("the token has no tenant, and this server has several")
+		return nil, errTokenClaimInvalid.With("tenant", "is required, because this server has several tenants")
 	case !ok:
 		return &all[0], nil
 	}
 	if i, ok := find(all, name); ok {
 		return &all[i], nil
 	}
-	return nil, unauthorized("the token's tenant does not exist on this server")
+	return nil, ErrTokenTenantUnknown
 }
 
-// key returns the key of t that has to verify the token: the one with the token's key id,
-// or else one for the token's algorithm, if that is unambiguous.
+// key selects the key that verifies token. It matches on the key id first, and falls back to the algorithm
+// if that is unambiguous.
 func (t *Tenant) key(token *jwt.Token) (Key, error) {
 	if _, ok := token.Header["crit"]; ok {
-		return Key{}, unauthorized("the token requires extensions (crit) that this server does not support")
+		return Key{}, errTokenHeaderInvalid.With("crit", "lists extensions that this server does not support")
 	}
 	algorithm := token.Method.Alg()
 	kid, named := token.Header["kid"]
 	id, isText := kid.(string)
 	if named && (!isText || id == "" || len(id) > maxKidBytes) {
-		return Key{}, unauthorized("the token's key id must be a text of 1 to %d bytes", maxKidBytes)
+		return Key{}, errTokenHeaderInvalid.With("kid", fmt.Sprintf("must be a string of 1 to %d bytes", maxKidBytes))
 	}
 	if named {
 		if i := slices.IndexFunc(t.Keys, func(k Key) bool { return k.ID == id }); i >= 0 {
 			if t.Keys[i].Algorithm != algorithm {
-				return Key{}, unauthorized("the token's algorithm is not the algorithm of its key")
+				return Key{}, errTokenHeaderInvalid.With("alg", "must match the algorithm of its key")
 			}
 			return t.Keys[i], nil
 		}
@@ -344,7 +326,7 @@ func (t *Tenant) key(token *jwt.Token) (Key, error) {
 	if named {
 		return Key{}, ErrUnknownKey
 	}
-	return Key{}, unauthorized("the token has no key id (kid), and its tenant does not have exactly one key for its algorithm")
+	return Key{}, errTokenHeaderInvalid.With("kid", "is required unless the tenant has exactly one key for the algorithm")
 }
 
 // single reports whether t has exactly one key for algorithm.
@@ -358,19 +340,18 @@ func (t *Tenant) single(algorithm string) bool {
 	return n == 1
 }
 
-// checkTimes returns when a token expires. It refuses a token that is not valid at any
-// time from now to latest.
+// checkTimes returns a token's expiry time. The token must be valid at some point between now and latest.
 func (t *Tenant) checkTimes(claims jwt.MapClaims, now, latest time.Time) (time.Time, *entity.Error) {
 	expires, ok, err := timeClaim(claims, "exp")
 	switch {
 	case err != nil:
 		return expires, err
 	case !ok:
-		return expires, unauthorized("the token has no expiry time (claim exp)")
+		return expires, errTokenClaimInvalid.With("exp", "is required")
 	case !now.Before(expires.Add(entity.TokenLeeway.Of(t.Policy))):
 		return expires, ErrExpired
 	case expires.Sub(latest) > entity.TokenMaxTTL.Of(t.Policy)+entity.TokenLeeway.Of(t.Policy):
-		return expires, unauthorized("the token is valid for longer than its tenant allows (%v)", entity.TokenMaxTTL.Of(t.Policy))
+		return expires, errTokenLifetimeTooLong.With(entity.TokenMaxTTL.Of(t.Policy))
 	}
 	for _, claim := range []string{"nbf", "iat"} {
 		from, ok, err := timeClaim(claims, claim)
@@ -378,41 +359,40 @@ func (t *Tenant) checkTimes(claims jwt.MapClaims, now, latest time.Time) (time.T
 			return expires, err
 		}
 		if ok && from.After(latest.Add(entity.TokenLeeway.Of(t.Policy))) {
-			return expires, unauthorized("the token is not valid yet (claim %s)", claim)
+			return expires, errTokenNotYetValid.With(claim)
 		}
 	}
 	return expires, nil
 }
 
-// caller returns the caller whom a verified token identifies.
+// caller validates the aud, sub and device claims and returns the caller that they identify.
 func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 	var none entity.Caller
 	if t.Audience != "" && !hasAudience(claims["aud"], t.Audience) {
-		return none, unauthorized("the token is for another audience")
+		return none, errTokenClaimInvalid.With("aud", "must contain the tenant's audience")
 	}
 	user, _, err := stringClaim(claims, "sub")
 	if err != nil {
 		return none, err
 	}
 	if !entity.ValidUserID(user) {
-		return none, unauthorized("the token's claim sub is missing or not a user id: %s", entity.UserIDRule)
+		return none, errTokenClaimInvalid.With("sub", "is missing or not valid: "+entity.UserIDRule)
 	}
 	if entity.IsAssistant(user) {
-		return none, unauthorized("the token's claim sub begins with %q, which is reserved for assistants", entity.AssistantPrefix)
+		return none, errTokenClaimInvalid.With("sub", `must not start with "`+entity.AssistantPrefix+`", which is reserved for assistants`)
 	}
 	device, _, err := stringClaim(claims, "device")
 	if err != nil {
 		return none, err
 	}
 	if !entity.ValidDevice(device) {
-		return none, unauthorized("the token's claim device is missing or not a device: %s", entity.DeviceRule)
+		return none, errTokenClaimInvalid.With("device", "is missing or not valid: "+entity.DeviceRule)
 	}
 
 	return entity.UserCaller(t.Number, user, device), nil
 }
 
-// hasAudience reports whether a claim "aud", which is a text or a list of texts, contains
-// want.
+// hasAudience reports whether the "aud" claim, a string or an array of strings, contains want.
 func hasAudience(aud any, want string) bool {
 	switch aud := aud.(type) {
 	case string:
@@ -424,9 +404,8 @@ func hasAudience(aud any, want string) bool {
 	}
 }
 
-// birthDate returns the claim "birthdate" of OpenID Connect, as in pb.ConnectDeviceRequest. It
-// may have only a year; then the last day counts, because the person may be so young. The year
-// 0000 means that it is not known.
+// birthDate returns the OpenID Connect "birthdate" claim as YYYYMMDD, or 0 if the claim is absent or its
+// year is 0000. A year alone is treated as December 31, which gives the youngest possible age.
 func birthDate(claims jwt.MapClaims) (uint32, *entity.Error) {
 	date, ok, err := stringClaim(claims, "birthdate")
 	if err != nil || !ok || date == "" || strings.HasPrefix(date, "0000") {
@@ -437,13 +416,13 @@ func birthDate(claims jwt.MapClaims) (uint32, *entity.Error) {
 	}
 	born, parseErr := time.Parse(time.DateOnly, date)
 	if parseErr != nil {
-		return 0, unauthorized("the token's claim birthdate is not a date such as 2001-05-31")
+		return 0, errTokenClaimInvalid.With("birthdate", "must be a date such as 2001-05-31")
 	}
 	return uint32(born.Year()*10000 + int(born.Month())*100 + born.Day()), nil
 }
 
-// phoneNumber returns the digits of the claim "phone_number" of OpenID Connect, if the token says
-// that the number is verified. Others are ignored.
+// phoneNumber returns the digits of the OpenID Connect "phone_number" claim, or 0 if the number is absent,
+// invalid or unverified.
 func phoneNumber(claims jwt.MapClaims) uint64 {
 	number, _ := claims["phone_number"].(string)
 	digits, ok := phonenumber.Parse(number)
@@ -453,7 +432,7 @@ func phoneNumber(claims jwt.MapClaims) uint64 {
 	return digits
 }
 
-// stringClaim returns a claim, which must be a text, and reports whether the token has it.
+// stringClaim returns the value of a string claim and whether the claim is present.
 func stringClaim(claims jwt.MapClaims, name string) (string, bool, *entity.Error) {
 	c, ok := claims[name]
 	if !ok {
@@ -461,13 +440,12 @@ func stringClaim(claims jwt.MapClaims, name string) (string, bool, *entity.Error
 	}
 	s, ok := c.(string)
 	if !ok {
-		return "", false, unauthorized("the token's claim %s is not text", name)
+		return "", false, errTokenClaimInvalid.With(name, "must be a string")
 	}
 	return s, true, nil
 }
 
-// timeClaim returns a claim, which must be a time in Unix seconds, and reports whether the
-// token has it.
+// timeClaim parses a claim in Unix seconds and reports whether the claim is present.
 func timeClaim(claims jwt.MapClaims, name string) (time.Time, bool, *entity.Error) {
 	c, ok := claims[name]
 	if !ok {
@@ -475,7 +453,7 @@ func timeClaim(claims jwt.MapClaims, name string) (time.Time, bool, *entity.Erro
 	}
 	s, ok := c.(float64)
 	if !ok || s < 0 || s > maxUnixSeconds {
-		return time.Time{}, false, unauthorized("the token's claim %s is not a time in Unix seconds", name)
+		return time.Time{}, false, errTokenClaimInvalid.With(name, "must be a time in Unix seconds")
 	}
 	whole, part := math.Modf(s)
 	return time.Unix(int64(whole), int64(part*1e9)), true, nil

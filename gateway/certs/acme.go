@@ -29,7 +29,7 @@ type acmeManager struct {
 	magic    *certmagic.Config
 	log      *slog.Logger
 	stopOnce sync.Once
-	failures sync.Map // by domain: the error of the last order, if it failed
+	failures sync.Map // maps a domain to the error from its last order, if any
 
 	cancel context.CancelFunc // nil until start; guarded by Source.mu
 }
@@ -47,14 +47,14 @@ func newACMEManager(c Config, deps Deps) (*acmeManager, error) {
 	})
 	m.magic = certmagic.New(m.cache, certmagic.Config{
 		Storage: &certmagic.FileStorage{Path: deps.Dir}, OnEvent: m.onEvent, Logger: logger,
-		OCSP: certmagic.OCSPConfig{DisableStapling: true}, // Otherwise the start would wait for an OCSP responder.
+		OCSP: certmagic.OCSPConfig{DisableStapling: true}, // Stapling would block startup on an OCSP responder.
 	})
 	// certmagic opens its own listener for challenges, unless it finds this address in use.
 	host, digits, _ := net.SplitHostPort(deps.Addr) // The zero values mean ":443".
-	port, _ := strconv.Atoi(digits)                 // Likewise.
+	port, _ := strconv.Atoi(digits)
 	m.magic.Issuers = []certmagic.Issuer{certmagic.NewACMEIssuer(m.magic, certmagic.ACMEIssuer{
 		CA: c.ACMEDirectory, TrustedRoots: roots, Logger: logger,
-		Agreed:               true, // The operator accepted the terms by setting tls.domains.
+		Agreed:               true, // Setting tls.domains accepts the CA's terms of service.
 		DisableHTTPChallenge: true, DisableDistributedSolvers: true, ListenHost: host, AltTLSALPNPort: port,
 	})}
 	return m, nil
@@ -80,7 +80,7 @@ func (m *acmeManager) load(domain string) *tls.Certificate {
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		err = errors.Join(err, m.magic.Storage.Delete(ctx, certmagic.StorageKeys.SiteCert(m.magic.Issuers[0].IssuerKey(), domain)))
-		m.log.Error("a stored certificate cannot be read; another is ordered", "domain", domain, "error", err)
+		m.log.Error("cannot read stored certificate; ordering a new one", "domain", domain, "error", err)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (m *acmeManager) start(ctx context.Context) {
 	}
 	ctx, m.cancel = context.WithCancel(ctx)
 	if err := m.magic.ManageAsync(ctx, m.domains); err != nil {
-		m.log.Error("certificates cannot be ordered", "error", err)
+		m.log.Error("cannot order certificates", "error", err)
 	}
 }
 
@@ -101,7 +101,7 @@ func (m *acmeManager) stop() {
 	if m.cancel != nil {
 		m.cancel()
 	}
-	go m.stopOnce.Do(m.cache.Stop) // It ends after the request that a renewal check may be making.
+	go m.stopOnce.Do(m.cache.Stop) // Stop blocks until a running renewal check has finished.
 }
 
 // certificate returns the current certificate of a domain, or nil. It reads only memory.
@@ -120,19 +120,18 @@ func (m *acmeManager) onEvent(ctx context.Context, event string, data map[string
 		m.log.Info("ordering a certificate", "domain", domain)
 	case "cert_obtained":
 		m.failures.Delete(domain)
-		m.log.Info("a certificate was issued", "domain", domain)
+		m.log.Info("certificate issued", "domain", domain)
 	case "cert_failed":
 		if err, ok := data["error"].(error); ok && ctx.Err() == nil {
 			why, do := explain(err)
 			m.failures.Store(domain, fmt.Errorf("%s: %s", why, do))
-			m.log.Error("a certificate could not be ordered", "domain", domain, "error", why, "do", do)
+			m.log.Error("certificate order failed", "domain", domain, "error", why, "do", do)
 		}
 	}
 	return nil
 }
 
-// roots returns the certificates that the ACME server's certificate is checked against.
-// Nil means those of the system.
+// roots returns the root CAs that verify the ACME server, or nil to use the system roots.
 func (c Config) roots() (*x509.CertPool, error) {
 	if c.ACMERoots == "" {
 		return nil, nil
@@ -143,16 +142,17 @@ func (c Config) roots() (*x509.CertPool, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("tls.acme_roots: %s has no certificate in PEM", c.ACMERoots)
+		return nil, fmt.Errorf("tls.acme_roots: %s contains no PEM certificate", c.ACMERoots)
 	}
 	return roots, nil
 }
 
-// explain says why an order failed, and what the operator can do. RFC 8555, section 6.7, defines the problem types.
+// explain returns the cause of a failed order and advice for the operator. The problem types are defined
+// in RFC 8555 §6.7.
 func explain(err error) (why, do string) {
 	var problem acme.Problem
 	var unreached *url.Error
-	do = "fix it and send SIGHUP to try again at once"
+	do = "fix the problem, then send SIGHUP to retry immediately"
 	switch {
 	case errors.As(err, &unreached), errors.Is(err, context.DeadlineExceeded):
 		return err.Error(), "check that this server can reach the ACME server and trusts its certificate"
@@ -162,15 +162,15 @@ func explain(err error) (why, do string) {
 	kind := strings.TrimPrefix(problem.Type, acme.ProblemTypeNamespace)
 	switch kind {
 	case "dns":
-		do = "give the domain an A or AAAA record with the address of this server"
+		do = "add an A or AAAA record that points the domain to this server"
 	case "connection", "tls", "unauthorized", "incorrectResponse":
-		do = "check that port 443 of the domain leads to listen.ws of this server, that no firewall blocks it and that no proxy terminates TLS in front of it"
+		do = "check that port 443 of the domain reaches this server's listen.ws, that no firewall blocks it and that no proxy terminates TLS in front of it"
 	case "caa":
 		do = "allow the ACME server in the CAA records of the domain"
 	case "externalAccountRequired":
 		do = "use an ACME server that does not require an external account, or get the certificate with another program and set tls.cert and tls.key to its files"
 	case "rateLimited":
-		do = "wait; the server tries again by itself"
+		do = "wait for the server to retry automatically"
 	}
-	return fmt.Sprintf("the ACME server says %s: %s", kind, problem.Detail), do
+	return fmt.Sprintf("the ACME server returned %s: %s", kind, problem.Detail), do
 }

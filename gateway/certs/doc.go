@@ -1,14 +1,11 @@
-// Package certs provides the TLS certificates of a server and keeps them up to date
-// while it runs. They come from files that another program renews, or from an ACME
-// server such as Let's Encrypt, which connects to port 443 to check that the domain
-// leads to this server.
+// Package certs provides a server's TLS certificates and keeps them up to date. Certificates come either
+// from files that another program renews, or from an ACME server such as Let's Encrypt, which validates
+// each domain by connecting to port 443.
 //
-// A Source has one *tls.Config for its whole life. So listeners do not have to change
-// when a certificate is replaced, and session tickets stay valid. An invalid
-// certificate never replaces a valid one: it is logged, and the old certificate stays
-// in use. Certificates are ordered only by Run, never by a client's handshake, so no
-// client has to wait for one.
+// A [Source] keeps the same *tls.Config for its lifetime, so replacing a certificate affects neither
+// listeners nor session tickets. If a new certificate is invalid, the error is logged and the old
+// certificate stays in use. Certificates are ordered in the background, never during a client's handshake.
 //
-// github.com/caddyserver/certmagic orders, stores and renews ACME certificates (RFC 8555),
-// with the TLS-ALPN-01 challenge (RFC 8737).
+// github.com/caddyserver/certmagic orders, stores and renews ACME certificates (RFC 8555), using the
+// TLS-ALPN-01 challenge (RFC 8737).
 package certs

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// placeholderTTL is the lifetime of the self-signed certificate that is used until the
-// first one is issued. 10 years: clients do not trust it anyway.
+// placeholderTTL is the lifetime of the self-signed certificate that is served until a real one is issued.
+// A long lifetime is harmless, because clients do not trust this certificate.
 const placeholderTTL = 10 * 365 * 24 * time.Hour
 
 // certSet holds the certificates being served. Its fields do not change.
 type certSet struct {
 	acme     *acmeManager                // nil if the certificate comes from files
-	loaded   map[string]*tls.Certificate // by domain; used until acme has one
-	fallback *tls.Certificate            // the one from files, or the one to use while no domain has any
+	loaded   map[string]*tls.Certificate // by domain; served until acme provides a certificate
+	fallback *tls.Certificate            // served if loaded from files, or if no domain has a certificate
 }
 
 // names returns the domains in the order of the configuration. The certificate from files has the name "".
@@ -26,7 +26,7 @@ func (c *certSet) names() []string {
 	return c.acme.domains
 }
 
-// named returns the certificate for one of names, or nil.
+// named returns the certificate for name, or nil.
 func (c *certSet) named(name string) *tls.Certificate {
 	if c.acme == nil {
 		return c.fallback
@@ -44,15 +44,15 @@ func (c *certSet) first() *tls.Certificate {
 	return c.fallback
 }
 
-// loadDomains loads the stored certificates into a new manager, which Run starts. The previous certificates stay in use
-// until others are issued. Without any, a self-signed one lets health checks and local commands connect. The caller
-// holds mu, or no other goroutine has s yet.
+// loadDomains loads the stored certificates into a new manager, which Run starts. The previous
+// certificates stay in use until new ones are issued. If there are none, a self-signed certificate lets
+// health checks and local commands connect. The caller must hold mu once s is shared.
 func (s *Source) loadDomains() (err error) {
 	previous := s.current.Load()
 	next := &certSet{loaded: map[string]*tls.Certificate{}, fallback: previous.first()}
 	if next.fallback == nil {
 		if next.fallback, err = placeholder(); err != nil {
-			return fmt.Errorf("make a self-signed certificate: %w", err)
+			return fmt.Errorf("create self-signed certificate: %w", err)
 		}
 	}
 	if next.acme, err = newACMEManager(s.config, s.deps); err != nil {
@@ -81,6 +81,6 @@ func placeholder() (*tls.Certificate, error) {
 // reloadDomains is loadDomains for a running server. The caller holds mu.
 func (s *Source) reloadDomains() {
 	if err := s.loadDomains(); err != nil {
-		s.deps.Log.Error("the TLS settings cannot be used; the previous certificates stay in use", "error", err)
+		s.deps.Log.Error("invalid TLS settings; keeping the previous certificates", "error", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"kith/storage/keyfile"
 )
 
-// readFiles reads the certificate from the configured files. An expired certificate does not
-// replace another one. The caller holds mu, or no other goroutine has s yet.
+// readFiles loads the certificate from the configured files. It accepts an expired certificate only if no
+// other is loaded. The caller must hold mu once s is shared.
 func (s *Source) readFiles() error {
 	s.read = revisionOf(s.config)
 	cert, err := readPair(s.config)
@@ -24,7 +24,7 @@ func (s *Source) readFiles() error {
 		if s.current.Load().first() != nil {
 			return err
 		}
-		s.deps.Log.Error("the certificate is not valid now, but it is used because there is no other", "error", err)
+		s.deps.Log.Error("serving an expired or not yet valid certificate because no other is available", "error", err)
 	}
 	if lacksIssuer(cert) {
 		s.deps.Log.Warn(missingIssuerAdvice)
@@ -37,16 +37,15 @@ func (s *Source) readFiles() error {
 // The caller holds mu.
 func (s *Source) replaceFiles() {
 	if s.fileError = s.readFiles(); s.fileError == nil {
-		s.deps.Log.Info("the certificate was read again", "ends", s.current.Load().first().Leaf.NotAfter)
+		s.deps.Log.Info("certificate reloaded", "expires", s.current.Load().first().Leaf.NotAfter)
 		return
 	}
-	s.deps.Log.Error("the certificate files cannot be used; the previous certificate stays in use", "error", s.fileError)
+	s.deps.Log.Error("cannot load certificate files; keeping the previous certificate", "error", s.fileError)
 	s.publish(&certSet{fallback: s.current.Load().first()}) // The configuration may have changed from domains to files.
 }
 
-// pollFiles reads the files again when they have changed and are no longer being
-// written, which means that they are the same as at the previous check. The caller
-// holds mu.
+// pollFiles reloads the files if they have changed. To avoid reading a partial write, it waits until they
+// are the same in two consecutive polls. The caller holds mu.
 func (s *Source) pollFiles() {
 	now := revisionOf(s.config)
 	if now != s.read && now == s.found {
@@ -55,7 +54,7 @@ func (s *Source) pollFiles() {
 	s.found = now
 }
 
-// readPair reads a certificate and its key, and checks that they belong together.
+// readPair reads a certificate and its private key, and checks that they match.
 func readPair(c Config) (*tls.Certificate, error) {
 	cert, err := keyfile.Read(c.Cert)
 	if err != nil {
@@ -65,18 +64,18 @@ func readPair(c Config) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("tls.key: %w", err)
 	}
-	const half = "in PEM, or only a part of one: copy the whole file again"
+	const half = "in PEM format, or is truncated: copy the whole file again"
 	switch {
 	case !strings.Contains(string(cert), "-----END CERTIFICATE-----"):
 		return nil, fmt.Errorf("tls.cert: %s has no certificate %s", c.Cert, half)
 	case !strings.Contains(string(key), "PRIVATE KEY-----") || !strings.Contains(string(key), "-----END "):
 		return nil, fmt.Errorf("tls.key: %s has no private key %s", c.Key, half)
 	case strings.Contains(string(key), "ENCRYPTED"):
-		return nil, fmt.Errorf("tls.key: %s is encrypted with a passphrase, which the server does not have: `openssl pkey -in %[1]s -out NEW` writes it without one", c.Key)
+		return nil, fmt.Errorf("tls.key: %s is encrypted with a passphrase, which is not supported: decrypt it with `openssl pkey -in %[1]s -out NEW`", c.Key)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("tls.cert: %s and the key in %s do not belong together (%w): set the two that were made together; "+
+		return nil, fmt.Errorf("tls.cert: %s and the key in %s do not match (%w): use the key that the certificate was issued for; "+
 			"the server's certificate must be the first in its file", c.Cert, c.Key, err)
 	}
 	return &pair, nil
@@ -86,27 +85,25 @@ func readPair(c Config) (*tls.Certificate, error) {
 func checkValidity(cert *tls.Certificate, now time.Time) error {
 	switch {
 	case now.After(cert.Leaf.NotAfter):
-		return fmt.Errorf("it expired on %s, and clients refuse it: renew it", minute(cert.Leaf.NotAfter))
+		return fmt.Errorf("the certificate expired on %s, so clients will reject it: renew it", minute(cert.Leaf.NotAfter))
 	case now.Before(cert.Leaf.NotBefore):
-		return fmt.Errorf("it is not valid before %s, and clients refuse it until then: check the machine's clock", minute(cert.Leaf.NotBefore))
+		return fmt.Errorf("the certificate is not valid before %s, so clients will reject it: check the system clock", minute(cert.Leaf.NotBefore))
 	}
 	return nil
 }
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-const missingIssuerAdvice = "tls.cert has only the server's certificate, which many clients refuse without its issuer's: " +
-	"add the issuer's certificate after it, or set the file that has both (certbot: fullchain.pem)"
+const missingIssuerAdvice = "tls.cert contains no intermediate certificate, which many clients require: " +
+	"append the issuer's certificate, or use a file with the full chain (certbot: fullchain.pem)"
 
-// lacksIssuer reports whether the issuer's certificate is missing: the file has only one
-// certificate, and that one names an address from which its issuer's could be
-// downloaded.
+// lacksIssuer reports whether the chain appears to be missing an intermediate certificate: it contains
+// only the leaf, and the leaf has an issuer URL.
 func lacksIssuer(cert *tls.Certificate) bool {
 	return len(cert.Certificate) == 1 && len(cert.Leaf.IssuingCertificateURL) > 0
 }
 
-// Check reads the configured files and reports what is wrong with them at the given
-// time.
+// Check returns an error if the configured files are unusable or the certificate is not valid at now.
 func (c Config) Check(now time.Time) error {
 	if len(c.Domains) > 0 {
 		_, err := c.roots()

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Warning returns an error if a certificate is missing or expires soon. It says why
-// there is no newer one.
+// Warning returns an error if a certificate is missing or about to expire. The error explains why it has
+// not been renewed.
 func (s *Source) Warning() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,32 +32,32 @@ func (s *Source) Warning() error {
 	return nil
 }
 
-// renewalStatus says why a name has no newer certificate. The caller holds mu.
+// renewalStatus explains why the certificate for name has not been renewed. The caller holds mu.
 func (s *Source) renewalStatus(set *certSet, name string) string {
 	if set.acme != nil {
 		if failure, ok := set.acme.failures.Load(name); ok {
 			return fmt.Sprint(failure)
 		}
-		return "it is being ordered"
+		return "an order is in progress"
 	}
 	if s.fileError != nil {
 		return s.fileError.Error()
 	}
-	return "put a new one into the files of tls.cert and tls.key"
+	return "renew the certificate and update the tls.cert and tls.key files"
 }
 
-// warnAt returns when to warn that a certificate expires: two weeks before, or when a
-// sixth of its lifetime is left if that is later. By then it should have been renewed.
+// warnAt returns the time to start warning about cert's expiry: when two weeks or a sixth of its lifetime
+// remain, whichever is later. Renewal is overdue by then.
 func warnAt(cert *tls.Certificate) time.Time {
 	const most = 14 * 24 * time.Hour
 	return cert.Leaf.NotAfter.Add(-min(most, cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)/6))
 }
 
-// expiry is the metric for the certificate that expires first.
+// expiry returns a gauge of the earliest certificate expiry time.
 func (s *Source) expiry() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kith_tls_certificate_expiry_timestamp_seconds",
-		Help: "When the first of the certificates expires, in Unix time; 0 while a domain has none.",
+		Help: "Earliest certificate expiry in Unix seconds, or 0 if a domain has no certificate.",
 	}, func() float64 {
 		var first time.Time
 		set := s.current.Load()

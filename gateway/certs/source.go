@@ -16,15 +16,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Deps is what a Source needs besides its Config. All fields except Dir have a default.
+// Deps contains the dependencies of a Source. Only Dir is required.
 type Deps struct {
-	// Dir is the folder where certificates from an ACME server are stored.
+	// Dir is the directory that stores ACME certificates.
 	Dir string
 	// Addr is the host:port of the TLS listener that answers ACME challenges. Default: ":443".
 	Addr string
 	// RenewCheckInterval is how often certificates are checked for renewal. Default: 10 minutes.
 	RenewCheckInterval time.Duration
-	// Now returns the time. Default: the machine's clock.
+	// Now returns the current time. Default: time.Now.
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
@@ -42,16 +42,16 @@ type Source struct {
 	deps    Deps
 	tls     *tls.Config
 	current atomic.Pointer[certSet]
-	wake    chan struct{} // wakes Run, which then checks at once
+	wake    chan struct{} // makes Run poll immediately
 
 	mu          sync.Mutex // guards the fields below
 	config      Config
-	fileError   error        // why the files could not be used; nil if they could
-	read, found fileRevision // of the files that were read last, and of the files at the last check
+	fileError   error        // error from the last reload of the files, if any
+	read, found fileRevision // file revisions at the last load and the last poll
 }
 
-// New reads the existing certificates. One that has expired or is not valid yet is used
-// anyway: a restart must not make the situation worse.
+// New returns a Source with the existing certificates loaded. It accepts a certificate outside its
+// validity period, so that the server can still restart.
 func New(config Config, deps Deps) (*Source, error) {
 	if deps.Now == nil {
 		deps.Now = time.Now
@@ -80,14 +80,13 @@ func New(config Config, deps Deps) (*Source, error) {
 	s.tls = &tls.Config{
 		GetCertificate: s.certificate,
 		MinVersion:     tls.VersionTLS12,
-		// For TLS 1.2 only suites with forward secrecy and without CBC. TLS 1.3 has no
-		// others.
+		// Restrict TLS 1.2 to non-CBC suites with forward secrecy, as in TLS 1.3.
 		CipherSuites: []uint16{
 			tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
 			tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
 			tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 		},
-		// No h2: WebSockets and methods are HTTP/1.1.
+		// h2 is omitted because WebSockets and the API use HTTP/1.1.
 		NextProtos: []string{"http/1.1", acmez.ACMETLS1Protocol},
 		// Kith writes whole frames, each of which should be one record.
 		DynamicRecordSizingDisabled: true,
@@ -95,12 +94,12 @@ func New(config Config, deps Deps) (*Source, error) {
 	return s, deps.Metrics.Register(s.expiry())
 }
 
-// Config returns the configuration for listeners, always the same one. It is nil without TLS.
-// Its functions do not block, so it may be used on an event loop.
+// Config returns the TLS configuration shared by all listeners, or nil if TLS is disabled. Its callbacks
+// never block, so it is safe to use on an event loop.
 func (s *Source) Config() *tls.Config { return s.tls }
 
-// Run keeps the certificates up to date until ctx ends. Call it when clients can
-// already connect, because the ACME server has to connect, too.
+// Run keeps the certificates up to date until ctx is done. Call it after the listener has started, because
+// the ACME server must be able to connect.
 func (s *Source) Run(ctx context.Context) {
 	if s.tls == nil {
 		return
@@ -149,8 +148,8 @@ func (s *Source) restartOrders() {
 	}
 }
 
-// Reload replaces the configuration, and checks files and domains at once. It cannot
-// turn TLS on or off. The outcome is logged.
+// Reload applies a new configuration, reloads the certificates and logs the result. It cannot turn TLS on
+// or off.
 func (s *Source) Reload(config Config) {
 	if s.tls == nil || !config.Set() {
 		return
@@ -165,11 +164,11 @@ func (s *Source) Reload(config Config) {
 	s.reloadDomains()
 	select {
 	case s.wake <- struct{}{}:
-	default: // A wake-up is pending already.
+	default: // A wake-up is already pending.
 	}
 }
 
-// publish replaces the certificates that clients get. The caller holds mu.
+// publish replaces the certificates being served. The caller holds mu.
 func (s *Source) publish(next *certSet) {
 	if previous := s.current.Swap(next); previous.acme != nil {
 		previous.acme.stop()

@@ -1,10 +1,9 @@
-// Package client is the Go client of a Kith server. It offers the methods of the .proto
-// files as calls, and events and signals as messages, over WebSocket or raw TCP.
+// Package client is the Go client for Kith. It calls API methods and receives events and signals over
+// WebSocket or raw TCP.
 //
-// Over WebSocket (ws, wss) it is a thin layer over the unmodified Centrifuge SDK, which
-// answers pings, reconnects and recovers. Over raw TCP (tcp, tls) it implements the same
-// protocol itself, but it does not reconnect. The caller does that, and passes the Positions
-// of the old connection to the new one.
+// Over WebSocket (ws, wss), it wraps the unmodified Centrifuge SDK, which handles pings, reconnects and
+// recovery. Over raw TCP (tcp, tls), it implements the protocol itself and does not reconnect. To resume,
+// dial again with the old connection's [Client.Positions] in Config.Known.
 package client
 
 import (
@@ -24,44 +23,43 @@ import (
 	"kith/gateway/wire"
 )
 
-// A Config says how to connect and which functions to call for what arrives. They run
-// on the connection's goroutine and must not call the server.
+// A Config contains a client's connection settings and callbacks. The callbacks run on the connection's
+// goroutine and must not call the server.
 type Config struct {
-	// URL is the server's address, such as "ws://127.0.0.1:8000/connection/websocket"
-	// or "tcp://127.0.0.1:8003". With TLS it begins with wss or tls.
+	// URL is the server's URL, such as "ws://127.0.0.1:8000/connection/websocket" or
+	// "tcp://127.0.0.1:8003". For TLS, use the wss or tls scheme.
 	URL string
-	// Token is a connect token.
+	// Token is the JWT that authenticates the connection.
 	Token string
 	// App is the program's name in the user's list of devices. Default: "kith".
 	App string
-	// Known is the position up to which the device has received each channel. The
-	// server sends what came later. Only for raw TCP: over WebSocket the SDK remembers
-	// the positions. Optional.
+	// Known maps each channel to the last position that the device received. The server replays the events
+	// after that position. It is optional, and allowed only over raw TCP, because the WebSocket SDK tracks
+	// positions itself.
 	Known map[string]Position
 
 	// Event receives every event, in order within each channel. Optional.
 	Event func(channel string, e *pb.Event)
-	// Signal receives every signal. Its event has no seq and names its channel.
-	// Optional.
+	// Signal receives every signal, as an event with a channel but no seq. Optional.
 	Signal func(e *pb.Event)
-	// Gap is called if the server cannot send everything that was missed in a channel.
-	// Messages.History has the messages. Optional.
+	// Gap is called if the server cannot replay all of a channel's missed events. Fetch the missing
+	// messages with Messages.History. Optional.
 	Gap func(channel string)
-	// Disconnected is called when the connection has ended and will not be restored:
-	// with the server's code and reason, or with code 0 and a local error. Optional.
+	// Disconnected is called when the connection closes permanently. It receives the server's code and
+	// reason, or code 0 and the text of a local error. Optional.
 	Disconnected func(code uint32, reason string)
 }
 
-// A Position says how far a device has received a channel.
+// A Position identifies the last event that a device received on a channel.
 type Position struct {
-	Epoch string // of the log; the seqs of another epoch cannot be compared
-	Seq   uint64 // of the last event
+	Epoch string // seqs are comparable only within one epoch
+	Seq   uint64
 }
 
 // A Client is one connected device.
 type Client struct{ transport }
 
-// transport is a connection to the server. It returns refusals as *Error.
+// transport is a connection to the server. It returns an *Error for rejected requests.
 type transport interface {
 	rpc(ctx context.Context, method string, data []byte) ([]byte, error)
 	subscribe(ctx context.Context, channel string) error
@@ -69,22 +67,36 @@ type transport interface {
 	close()
 }
 
-// An Error is a refusal by the server.
+// An Error describes a request that was rejected and had no effect.
 type Error struct {
 	Code      uint32 // see entity.Code.Wire
+	Reason    string // see entity.Error; empty if the server closed the connection or subscription
+	Params    map[string]string
 	Msg       string
 	Temporary bool // the same request may succeed later
 }
 
 func (e *Error) Error() string { return e.Msg }
 
-// refusalOf returns the error for a code in the server's answer. It is an *Error only
-// if the server did nothing.
+// refusalOf converts a server error. The result is an *Error only if the request is known to have had no
+// effect.
 func refusalOf(code uint32, msg string, temporary bool) error {
+	e := parseError(code, msg, temporary)
 	if code == entity.Unknown.Wire() {
-		return fmt.Errorf("%s (%s)", msg, entity.Unknown)
+		return fmt.Errorf("%s (%s)", e.Msg, entity.Unknown)
 	}
-	return &Error{code, msg, temporary}
+	return e
+}
+
+// parseError decodes the fields of a Centrifuge error.
+func parseError(code uint32, message string, temporary bool) *Error {
+	body := wire.ParseErrorMessage(message)
+	return &Error{Code: code, Reason: body.Reason, Params: body.Params, Msg: body.Detail, Temporary: temporary}
+}
+
+// localError converts an error that the client detected before sending the request.
+func localError(e *entity.Error) *Error {
+	return &Error{Code: e.Code.Wire(), Reason: e.Reason, Params: e.Params, Msg: e.Msg}
 }
 
 // Name returns the name of the code, such as "denied", or an empty string if the code
@@ -107,9 +119,9 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	case err == nil && (u.Scheme == "tcp" || u.Scheme == "tls") && u.Port() != "" && u.Path == "":
 		t, err = dialStream(ctx, cfg, u)
 	case err != nil || u.Scheme != "ws" && u.Scheme != "wss" || u.Host == "":
-		err = fmt.Errorf("%q is not a server address; use one like ws://127.0.0.1:8000/connection/websocket or tcp://127.0.0.1:8003", cfg.URL)
+		err = fmt.Errorf("%q is not a valid server URL; use a URL such as ws://127.0.0.1:8000/connection/websocket or tcp://127.0.0.1:8003", cfg.URL)
 	case cfg.Known != nil:
-		err = errors.New("positions are for raw TCP: over WebSocket the SDK remembers them")
+		err = errors.New("known positions are supported only over raw TCP; the WebSocket SDK tracks its own")
 	default:
 		t, err = dialWebSocket(ctx, cfg)
 	}
@@ -124,12 +136,11 @@ func (cfg *Config) describe(sdk string) ([]byte, error) {
 	return json.Marshal(map[string]string{"payload": "proto", "sdk": sdk, "app": cfg.App})
 }
 
-// refusedBy returns the error of a Dial that the server refused.
+// refusedBy returns the error that Dial reports when the server rejects the connection.
 func refusedBy(code uint32, reason string) error {
 	return fmt.Errorf("the server refused the connection: %s (code %d)", reason, code)
 }
 
-// receive decodes an event and passes it on.
 func (cfg *Config) receive(channel string, data []byte) {
 	event := &pb.Event{}
 	if cfg.Event != nil && event.UnmarshalVT(data) == nil {
@@ -137,7 +148,6 @@ func (cfg *Config) receive(channel string, data []byte) {
 	}
 }
 
-// receiveSignal decodes a signal and passes it on.
 func (cfg *Config) receiveSignal(data []byte) {
 	event := &pb.Event{}
 	if cfg.Signal != nil && event.UnmarshalVT(data) == nil {
@@ -152,9 +162,9 @@ func (cfg *Config) reportGap(channel string) {
 	}
 }
 
-// Call calls a method, such as "Messages.Send", and fills in resp. If the error is an
-// *Error, the server did nothing. After any other error the server may or may not have
-// executed the call; a command with a request_id can safely be sent again.
+// Call calls a method, such as "Messages.Send", and stores the reply in resp. An *Error means that the
+// call had no effect. After any other error the outcome is unknown, but a command with a request_id is
+// safe to retry.
 func (c *Client) Call(ctx context.Context, method string, req, resp proto.Message) error {
 	data, err := proto.Marshal(req)
 	if err != nil {
@@ -174,17 +184,15 @@ func (c *Client) Call(ctx context.Context, method string, req, resp proto.Messag
 	return nil
 }
 
-// CallJSON is Call with the request and the reply in JSON, as in the HTTP API. An
-// unknown method or an invalid request is an *Error with the code that the server would
-// return; nothing is sent then.
+// CallJSON is like Call, but uses the JSON encoding of the HTTP API. For an unknown method or a malformed
+// request, it returns an *Error without contacting the server.
 func (c *Client) CallJSON(ctx context.Context, method string, req []byte) (resp []byte, err error) {
 	in, out, err := messagesOf(method)
 	if err != nil {
 		return nil, err
 	}
 	if err := wire.UnmarshalJSON(req, in); err != nil {
-		public := entity.Public(err)
-		return nil, &Error{Code: public.Code.Wire(), Msg: public.Msg}
+		return nil, localError(entity.Public(err))
 	}
 	if err := c.Call(ctx, method, in, out); err != nil {
 		return nil, err
@@ -203,29 +211,29 @@ func messagesOf(method string) (req, resp proto.Message, err error) {
 		return m == nil
 	})
 	if m == nil {
-		return nil, nil, &Error{Code: entity.Unsupported.Wire(), Msg: "there is no method " + method}
+		return nil, nil, localError(entity.ErrMethodNotFound)
 	}
 	in, err := protoregistry.GlobalTypes.FindMessageByName(m.Input().FullName())
 	if err != nil {
-		return nil, nil, fmt.Errorf("the request of %s: %w", method, err)
+		return nil, nil, fmt.Errorf("find request type of %s: %w", method, err)
 	}
 	out, err := protoregistry.GlobalTypes.FindMessageByName(m.Output().FullName())
 	if err != nil {
-		return nil, nil, fmt.Errorf("the reply of %s: %w", method, err)
+		return nil, nil, fmt.Errorf("find reply type of %s: %w", method, err)
 	}
 	return in.New().Interface(), out.New().Interface(), nil
 }
 
-// Subscribe subscribes to a channel that the server does not subscribe the client to by
-// itself, such as that of a large conversation. Event then receives its events. A
-// refusal is an *Error.
+// Subscribe subscribes to a channel that the client does not receive automatically, such as a large
+// conversation. Its events are passed to Config.Event. If the server rejects the subscription, the error
+// is an *Error.
 func (c *Client) Subscribe(ctx context.Context, channel string) error {
 	return c.subscribe(ctx, channel)
 }
 
-// Positions returns how far each channel has been received, for Config.Known of the
-// next connection. Over WebSocket it returns nil, because the SDK keeps the positions.
+// Positions returns the current position in each channel, to use as Config.Known when reconnecting. Over
+// WebSocket it returns nil, because the SDK tracks positions itself.
 func (c *Client) Positions() map[string]Position { return c.positions() }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *Client) Close() { c.close() }

@@ -11,11 +11,12 @@ import (
 	"strconv"
 )
 
-// Upload uploads a file by tus, and returns its ref. It does not go on after an error. The address is as for Post.
+// Upload uploads a file with the tus protocol and returns its ref. It does not resume after an error.
+// address is the server's base URL.
 func Upload(ctx context.Context, address, token, name string, bytes int64, file io.Reader) (ref string, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address+"/v1/uploads", nil)
 	if err != nil {
-		return "", fmt.Errorf("%q is not an HTTP address: %w", address, err)
+		return "", fmt.Errorf("%q is not a valid HTTP URL: %w", address, err)
 	}
 	r.Header.Set("Upload-Length", strconv.FormatInt(bytes, 10))
 	r.Header.Set("Upload-Metadata", "filename "+base64.StdEncoding.EncodeToString([]byte(name)))
@@ -32,7 +33,7 @@ func Upload(ctx context.Context, address, token, name string, bytes int64, file 
 	r.Header.Set("Content-Type", "application/offset+octet-stream")
 	done, err := tus(r, token, http.StatusNoContent)
 	if got := done.Get("Upload-Offset"); err == nil && got != strconv.FormatInt(bytes, 10) {
-		err = fmt.Errorf("the server has %s of %d bytes", got, bytes)
+		err = fmt.Errorf("the server received only %s of %d bytes", got, bytes)
 	}
 	return ref, err
 }
@@ -47,11 +48,12 @@ func tus(r *http.Request, token string, want int) (http.Header, error) {
 	return resp.Header, errors.Join(err, resp.Body.Close())
 }
 
-// Fetch opens a file. place is its ref with a query, such as "kith-…?conversation_id=17&seq=5".
+// Fetch downloads a file. place is the file's ref followed by a query string, such as
+// "kith-…?conversation_id=17&seq=5". The caller must close the result.
 func Fetch(ctx context.Context, address, token, place string) (io.ReadCloser, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/v1/files/"+place, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%q is not an HTTP address: %w", address, err)
+		return nil, fmt.Errorf("%q is not a valid HTTP URL: %w", address, err)
 	}
 	resp, err := transfer(r, token, http.StatusOK)
 	if err != nil {
@@ -60,7 +62,7 @@ func Fetch(ctx context.Context, address, token, place string) (io.ReadCloser, er
 	return resp.Body, nil
 }
 
-// transfer sends a request, and returns the response if it has a status.
+// transfer sends an authenticated request. It returns an error unless the response status is want.
 func transfer(r *http.Request, token string, want int) (*http.Response, error) {
 	r.Header.Set("Authorization", "Bearer "+token)
 	resp, err := httpClient.Do(r)
@@ -72,7 +74,7 @@ func transfer(r *http.Request, token string, want int) (*http.Response, error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReplyBytes))
 	if err = errors.Join(err, resp.Body.Close()); err != nil {
-		return nil, fmt.Errorf("read the server's answer: %w", err)
+		return nil, fmt.Errorf("read response: %w", err)
 	}
 	return nil, Problem(resp, body)
 }

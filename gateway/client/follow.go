@@ -15,22 +15,20 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// A FollowConfig says which log to follow, and which functions to call.
+// A FollowConfig contains the settings and callbacks for Follow.
 type FollowConfig struct {
-	// URL is the WebSocket address, as "ws://127.0.0.1:8000/connection/websocket".
+	// URL is the WebSocket URL, such as "ws://127.0.0.1:8000/connection/websocket".
 	URL string
 	// Token returns a connect token. It is called before each connection.
 	Token func() (string, error)
 	// Channel is "c:<conversation>" or "u:<user>".
 	Channel string
-	// Since is the seq after which to start. A negative value means: start with new
-	// events.
+	// Since is the seq to start after. If it is negative, only new events are delivered.
 	Since int64
 
-	// Event receives each event of the log in JSON, in order of seq and only once, even
-	// if the connection breaks. Signal receives the signals of all conversations. Note
-	// receives a sentence for the user, for example that the connection broke or that
-	// events are missing. All run on Follow's goroutine.
+	// Event receives each event as JSON, in order and without duplicates, even across reconnects. Signal
+	// receives signals from all conversations. Note receives status messages for the user, for example
+	// about a lost connection or missing events. All three run on Follow's goroutine.
 	Event  func(seq uint64, event []byte)
 	Signal func(signal []byte)
 	Note   func(sentence string)
@@ -39,22 +37,20 @@ type FollowConfig struct {
 // Timeouts and delays of Follow.
 const (
 	handshakeTimeout = 10 * time.Second
-	// pingSlack is how much later than announced a ping may arrive. 15 s: a phone that
-	// changes networks is back by then.
+	// pingSlack is the grace period for a late ping. It is long enough for a phone to switch networks.
 	pingSlack = 15 * time.Second
-	// minBackoff is the delay before the first reconnect. It doubles each time, up to
-	// maxBackoff. A random part of up to half the delay is added.
+	// minBackoff is the initial reconnect delay. The delay doubles up to maxBackoff, with up to 50% jitter
+	// added.
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 10 * time.Second
 )
 
-// terminalError ends Follow, because a new connection would fail in the same way.
+// terminalError wraps an error that reconnecting cannot fix, and makes Follow return.
 type terminalError struct{ error }
 
-// Follow receives the events of a log until ctx ends, which is not an error, or until the
-// server refuses for good. When the connection breaks, it reconnects and continues after the
-// last event that it received. It implements Centrifuge's protocol itself, because the SDKs do
-// not let the caller choose where to start.
+// Follow streams the events of a log. If the connection is lost, it reconnects and resumes after the last
+// event received. It returns nil when ctx is done, or an error after a permanent failure. It implements
+// the Centrifuge protocol directly, because the SDKs do not let the caller choose a starting position.
 func Follow(ctx context.Context, cfg FollowConfig) error {
 	t := logTailer{FollowConfig: cfg}
 	wait, first := minBackoff, true
@@ -69,11 +65,11 @@ func Follow(ctx context.Context, cfg FollowConfig) error {
 		case errors.Is(err, errReconnect):
 			continue
 		case first && !connected:
-			return err // The address may be wrong, so the first attempt is not repeated.
+			return err // Do not retry the first attempt, since the URL may be wrong.
 		case connected:
 			wait, first = minBackoff, false
 		}
-		t.Note(fmt.Sprintf("%v; connecting again", err))
+		t.Note(fmt.Sprintf("%v; reconnecting", err))
 		select {
 		case <-ctx.Done():
 			return nil
@@ -88,13 +84,13 @@ type logTailer struct {
 	FollowConfig
 	conn *websocket.Conn
 
-	positioned  bool   // the fields below are set
-	epoch       string // of the log
-	pos         uint64 // seq of the last event that was received or, before that, at the start
+	positioned  bool // whether epoch and pos are set
+	epoch       string
+	pos         uint64 // seq of the last event received, initially the starting seq
 	readTimeout time.Duration
 }
 
-// channelPosition is the position of a channel. Several messages of the server have one.
+// channelPosition is a channel's position as reported in connect and subscribe messages.
 type channelPosition struct {
 	Epoch     string `json:"epoch"`
 	Offset    uint64 `json:"offset"`
@@ -126,8 +122,8 @@ type frame struct {
 	} `json:"push"`
 }
 
-// connect makes one connection and reads until it ends. It always returns an error. welcome
-// reports whether the server had accepted the client.
+// connect opens a connection and reads until it closes, so err is never nil. welcome reports whether the
+// server accepted the connection.
 func (t *logTailer) connect(ctx context.Context) (welcome bool, err error) {
 	token, err := t.Token()
 	if err != nil {
@@ -141,7 +137,7 @@ func (t *logTailer) connect(ctx context.Context) (welcome bool, err error) {
 	if t.conn, _, err = dialer.DialContext(ctx, t.URL, nil); err != nil {
 		return false, fmt.Errorf("reach the server: %w", err)
 	}
-	defer func() { _ = t.conn.Close() }() // The connection has ended already, so an error does not matter.
+	defer func() { _ = t.conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = t.conn.Close() })()
 	t.conn.SetReadLimit(maxFrameBytes)
 	t.readTimeout = handshakeTimeout
@@ -168,8 +164,8 @@ func (t *logTailer) connect(ctx context.Context) (welcome bool, err error) {
 	}
 }
 
-// startAt returns where the server should start. If only Since is set, the epoch is unknown at
-// first. The server's answer contains it, and Follow then reconnects.
+// startAt returns the recovery fields of a subscribe request. The first request has no epoch, so Follow
+// learns the epoch from the reply and reconnects.
 func (t *logTailer) startAt() map[string]any {
 	switch {
 	case t.positioned:
@@ -188,20 +184,20 @@ func (t *logTailer) send(command any) error {
 	return nil
 }
 
-// ended describes why a connection was closed. It returns an terminalError if the server does
-// not want the client to reconnect.
+// ended converts a read error to a readable one. It returns a terminalError if the close code forbids
+// reconnecting.
 func ended(err error) error {
 	var end *websocket.CloseError
 	var net net.Error
 	switch {
 	case errors.As(err, &end) && (end.Code >= 3500 && end.Code < 4000 || end.Code >= 4500 && end.Code < 5000):
-		return terminalError{fmt.Errorf("the server ended the connection: %s (code %d)", end.Text, end.Code)}
+		return terminalError{fmt.Errorf("the server closed the connection: %s (code %d)", end.Text, end.Code)}
 	case errors.As(err, &end) && end.Text != "":
-		return fmt.Errorf("the server ended the connection: %s", end.Text)
+		return fmt.Errorf("the server closed the connection: %s", end.Text)
 	case errors.As(err, &net) && net.Timeout():
 		return errors.New("the server has stopped responding")
 	default:
-		return errors.New("the connection broke")
+		return errors.New("connection lost")
 	}
 }
 
@@ -209,17 +205,17 @@ func ended(err error) error {
 func (t *logTailer) frame(line []byte) (hello bool, err error) {
 	var in frame
 	if err := json.Unmarshal(line, &in); err != nil {
-		return false, terminalError{fmt.Errorf("the address is not that of a Kith server: %w", err)}
+		return false, terminalError{fmt.Errorf("the URL does not point to a Kith server: %w", err)}
 	}
 	switch {
 	case in.Error != nil:
-		return false, t.refused(in.ID, &Error{in.Error.Code, in.Error.Message, in.Error.Temporary})
+		return false, t.refused(in.ID, parseError(in.Error.Code, in.Error.Message, in.Error.Temporary))
 	case in.Connect != nil:
 		t.readTimeout = time.Duration(in.Connect.Ping)*time.Second + pingSlack
 		if at, there := in.Connect.Subs[t.Channel]; there {
 			return true, t.begin(at)
 		}
-		// The channel of a large conversation needs a subscription.
+		// Large conversations require an explicit subscription.
 		subscribe := t.startAt()
 		subscribe["channel"] = t.Channel
 		return true, t.send(map[string]any{"id": 2, "subscribe": subscribe})
@@ -228,22 +224,22 @@ func (t *logTailer) frame(line []byte) (hello bool, err error) {
 	case in.Push != nil:
 		return false, t.push(&in)
 	default:
-		return false, t.send(struct{}{}) // An empty frame is a ping, which has to be answered.
+		return false, t.send(struct{}{}) // An empty frame is a ping. Reply with a pong.
 	}
 }
 
-// refused decides whether a refusal ends Follow.
+// refused returns the error for a rejected command, wrapped in a terminalError unless it is temporary.
 func (t *logTailer) refused(id uint32, err *Error) error {
 	if err.Temporary {
 		return err
 	}
-	if id == 2 { // The subscription: the log does not exist for this user.
-		return terminalError{&Error{Code: err.Code, Msg: fmt.Sprintf("there is no log %s, or you may not read it", t.Channel)}}
+	if id == 2 { // The subscribe command failed.
+		return terminalError{&Error{Code: err.Code, Reason: err.Reason, Msg: fmt.Sprintf("log %s does not exist, or you do not have access to it", t.Channel)}}
 	}
 	return terminalError{err}
 }
 
-// begin records the position of the log.
+// begin sets the position from the result of a subscription, and reports any gap to the user.
 func (t *logTailer) begin(at channelPosition) error {
 	switch {
 	case t.positioned && at.Recovered: // The missed events follow.
@@ -252,11 +248,11 @@ func (t *logTailer) begin(at channelPosition) error {
 		t.epoch, t.pos = at.Epoch, at.Offset
 	case t.positioned:
 		if at.Offset > t.pos {
-			t.Note(fmt.Sprintf("events %d to %d cannot be replayed, because they are too many or deleted; Messages.History has the messages", t.pos+1, at.Offset))
+			t.Note(fmt.Sprintf("events %d to %d cannot be replayed, because there are too many or they were deleted; use Messages.History to fetch the messages", t.pos+1, at.Offset))
 		}
 		t.pos = at.Offset
 	case t.Since >= 0 && uint64(t.Since) > at.Offset:
-		return terminalError{fmt.Errorf("the log only has events 1 to %d, so it cannot start after event %d", at.Offset, t.Since)}
+		return terminalError{fmt.Errorf("the log ends at event %d; cannot start after event %d", at.Offset, t.Since)}
 	case t.Since >= 0 && uint64(t.Since) < at.Offset && !at.Recovered:
 		t.positioned, t.epoch, t.pos = true, at.Epoch, uint64(t.Since)
 		return t.reconnect()
@@ -266,7 +262,7 @@ func (t *logTailer) begin(at channelPosition) error {
 	return nil
 }
 
-// reconnect ends this connection, so that Follow reconnects at once, now with the epoch.
+// reconnect closes the connection so that Follow immediately reconnects with the known epoch.
 func (t *logTailer) reconnect() error {
 	if err := t.conn.Close(); err != nil {
 		return err
@@ -283,14 +279,14 @@ func (t *logTailer) push(in *frame) error {
 	switch {
 	case p.Message != nil:
 		t.Signal(p.Message.Data)
-	case p.Channel != t.Channel: // Another channel of the user.
+	case p.Channel != t.Channel: // Ignore the user's other channels.
 	case p.Pub != nil && p.Pub.Offset > t.pos:
 		t.pos = p.Pub.Offset
 		t.Event(p.Pub.Offset, p.Pub.Data)
 	case p.Subscribe != nil && !t.positioned:
 		return t.begin(*p.Subscribe)
 	case p.Unsubscribe != nil && t.positioned:
-		return terminalError{fmt.Errorf("the log has ended: %s", p.Unsubscribe.Reason)}
+		return terminalError{fmt.Errorf("unsubscribed by the server: %s", p.Unsubscribe.Reason)}
 	}
 	return nil
 }

@@ -13,17 +13,17 @@ import (
 	"kith/actors/entity"
 )
 
-// maxReplyBytes bounds a reply of the HTTP API. Pages have at most 256 KiB.
+// maxReplyBytes limits the size of an HTTP API response. It is well above the maximum page size of 256
+// KiB.
 const maxReplyBytes = 4 << 20
 
-// Post calls a method of the HTTP API with a request in JSON, and returns the reply in
-// JSON. The address is like "http://127.0.0.1:8000". If the error is an *Error, the
-// server did nothing. After any other error the server may or may not have executed the
-// call; a command with a request_id can safely be sent again.
+// Post calls an HTTP API method with a JSON request and returns the JSON reply. address is the server's
+// base URL, such as "http://127.0.0.1:8000". An *Error means that the call had no effect. After any other
+// error the outcome is unknown, but a command with a request_id is safe to retry.
 func Post(ctx context.Context, address, token, method string, request []byte) (reply []byte, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address+"/v1/"+method, bytes.NewReader(request))
 	if err != nil {
-		return nil, fmt.Errorf("%q is not an HTTP address: %w", address, err)
+		return nil, fmt.Errorf("%q is not a valid HTTP URL: %w", address, err)
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
@@ -52,12 +52,12 @@ func Cause(err error) error {
 	return err
 }
 
-// Problem returns the error for a failed request to the HTTP API. It is an *Error only
-// if the server did nothing.
+// Problem decodes an error response from the HTTP API (RFC 9457). The result is an *Error only if the
+// request is known to have had no effect.
 func Problem(resp *http.Response, body []byte) error {
 	var p struct{ Code, Detail string }
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
-		return fmt.Errorf("the address is not that of a Kith server: %s", resp.Status)
+		return fmt.Errorf("the URL does not point to a Kith server: %s", resp.Status)
 	}
 	code, ok := entity.CodeOfName(p.Code)
 	if !ok {

@@ -19,23 +19,22 @@ import (
 )
 
 const (
-	// maxFrameBytes bounds a frame of the server: four times the largest that it sends.
+	// maxFrameBytes limits incoming frames to four times the largest size that the server sends.
 	maxFrameBytes = 1 << 20
-	// readBytes is the least free space in the buffer for a read.
+	// readBytes is the minimum free buffer space for a read.
 	readBytes = 4 << 10
 	// writeTimeout is how long a write may block.
 	writeTimeout = 10 * time.Second
-	// pingGrace is how late a ping of the server may arrive before the connection counts as
-	// dead.
+	// pingGrace is how late a server ping may be before the connection is considered dead.
 	pingGrace = 10 * time.Second
 )
 
-// A stream is a connection over raw TCP with length-prefixed frames. One goroutine
-// reads; writers take turns.
+// A stream is a raw TCP connection with length-prefixed frames. It has one reader goroutine, and
+// serializes writes.
 type stream struct {
 	conn        net.Conn
 	cfg         Config
-	readTimeout time.Duration // after which the connection counts as dead; 0 means never. Only the reader uses it
+	readTimeout time.Duration // zero means no timeout; used only by the reader goroutine
 
 	writeMu sync.Mutex // held while a frame is written
 
@@ -43,19 +42,19 @@ type stream struct {
 	last     uint32     // the id of the last command
 	waiting  map[uint32]waiter
 	known    map[string]Position
-	closeErr error // why the connection has ended; nil while it is open
+	closeErr error // why the connection closed, or nil while it is open
 }
 
 // A waiter is a command that waits for its reply.
 type waiter struct {
-	channel  string // if the command subscribes to one
+	channel  string // set for subscribe commands
 	answered chan<- *protocol.Reply
 }
 
 func dialStream(ctx context.Context, cfg Config, u *url.URL) (transport, error) {
 	data, err := cfg.describe("kith-go")
 	if err != nil {
-		return nil, fmt.Errorf("describe the client: %w", err)
+		return nil, fmt.Errorf("encode client info: %w", err)
 	}
 	dial := new(net.Dialer).DialContext
 	if u.Scheme == "tls" {
@@ -70,7 +69,7 @@ func dialStream(ctx context.Context, cfg Config, u *url.URL) (transport, error) 
 	for channel, at := range cfg.Known {
 		connect.Subs[channel] = &protocol.SubscribeRequest{Recover: true, Epoch: at.Epoch, Offset: at.Seq}
 	}
-	go s.read() // It ends with the connection, which Close ends.
+	go s.read() // Exits when the connection closes.
 	_, err = s.do(ctx, &protocol.Command{Connect: connect})
 	if err == nil {
 		return s, nil
@@ -86,7 +85,7 @@ func dialStream(ctx context.Context, cfg Config, u *url.URL) (transport, error) 
 // do sends a command and waits for its reply.
 func (s *stream) do(ctx context.Context, cmd *protocol.Command) (*protocol.Reply, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, err // The caller has already given up, so nothing is sent.
+		return nil, err
 	}
 	answered, err := s.expect(cmd)
 	if err != nil {
@@ -116,8 +115,8 @@ func (s *stream) do(ctx context.Context, cmd *protocol.Command) (*protocol.Reply
 	}
 }
 
-// expect gives a command an id and returns the channel for its reply. The channel is
-// closed when the connection ends.
+// expect assigns an id to cmd and returns a channel for the reply. The channel is closed if the connection
+// closes first.
 func (s *stream) expect(cmd *protocol.Command) (<-chan *protocol.Reply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,9 +152,8 @@ func (s *stream) closeReason() error {
 	return s.closeErr
 }
 
-// write writes a frame. It closes the connection if the server does not read. After
-// other errors it leaves the connection to the reader, which may still find out why the
-// server closed it.
+// write sends a frame, and closes the connection if the write times out. After other errors it leaves the
+// connection open, so that the reader can still receive the server's disconnect reason.
 func (s *stream) write(frame []byte) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
@@ -180,8 +178,8 @@ type disconnectError struct {
 
 func (e *disconnectError) Error() string { return fmt.Sprintf("%s (code %d)", e.reason, e.code) }
 
-// read reads until the connection ends, then informs all waiting commands and the
-// caller.
+// read handles frames until the connection closes, then fails all pending commands and calls
+// Config.Disconnected.
 func (s *stream) read() {
 	err := s.readFrames()
 	if errors.Is(err, net.ErrClosed) {
@@ -189,7 +187,7 @@ func (s *stream) read() {
 	}
 	s.close()
 	s.mu.Lock()
-	s.closeErr = fmt.Errorf("the connection has ended: %w", err)
+	s.closeErr = fmt.Errorf("connection closed: %w", err)
 	for _, w := range s.waiting {
 		close(w.answered)
 	}
@@ -209,7 +207,7 @@ func (s *stream) readFrames() error {
 		frame, n, err := wire.NextDelimited(in, maxFrameBytes)
 		switch {
 		case err != nil:
-			return fmt.Errorf("the server violates the protocol: %w", err)
+			return fmt.Errorf("invalid frame from the server: %w", err)
 		case n > 0:
 			if err := s.handleFrame(frame); err != nil {
 				return err
@@ -231,10 +229,9 @@ func (s *stream) readFrames() error {
 	}
 }
 
-// pong answers a ping. Both are an empty frame.
+// pong is the reply to a ping: an empty frame.
 var pong = []byte{0}
 
-// handleFrame handles one frame.
 func (s *stream) handleFrame(frame []byte) error {
 	_, head := binary.Uvarint(frame)
 	if len(frame) == head {
@@ -242,7 +239,7 @@ func (s *stream) handleFrame(frame []byte) error {
 	}
 	var r protocol.Reply
 	if err := r.UnmarshalVT(frame[head:]); err != nil {
-		return fmt.Errorf("the server violates the protocol: %w", err)
+		return fmt.Errorf("invalid frame from the server: %w", err)
 	}
 	switch {
 	case r.Push != nil:
@@ -257,14 +254,14 @@ func (s *stream) handleFrame(frame []byte) error {
 	return nil
 }
 
-// push handles what the server sends without a command.
+// push handles a server-initiated message.
 func (s *stream) push(p *protocol.Push) error {
 	switch {
 	case p.Pub != nil:
 		s.cfg.receive(p.Channel, p.Pub.Data)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.known[p.Channel] = Position{s.known[p.Channel].Epoch, p.Pub.Offset} // Only after receive has returned: the event counts as received then.
+		s.known[p.Channel] = Position{s.known[p.Channel].Epoch, p.Pub.Offset} // Advance only after the callback has returned.
 	case p.Message != nil:
 		s.cfg.receiveSignal(p.Message.Data)
 	case p.Subscribe != nil:
@@ -279,7 +276,7 @@ func (s *stream) push(p *protocol.Push) error {
 	return nil
 }
 
-// subscribed records a channel that the connect reply has named.
+// subscribed records a subscription listed in the connect reply.
 func (s *stream) subscribed(channel string, at *protocol.SubscribeResult) {
 	s.setPosition(channel, Position{at.Epoch, at.Offset})
 	if at.WasRecovering && !at.Recovered {
@@ -313,4 +310,4 @@ func (s *stream) positions() map[string]Position {
 	return maps.Clone(s.known)
 }
 
-func (s *stream) close() { _ = s.conn.Close() } // It may already be closed, and nothing is buffered in it.
+func (s *stream) close() { _ = s.conn.Close() } // The connection may already be closed.

@@ -7,6 +7,8 @@ import (
 	"net/url"
 
 	"github.com/centrifugal/centrifuge-go"
+
+	"kith/gateway/wire"
 )
 
 // A webSocket is a transport that uses the Centrifuge SDK.
@@ -18,7 +20,7 @@ type webSocket struct {
 func dialWebSocket(ctx context.Context, cfg Config) (transport, error) {
 	data, err := cfg.describe("centrifuge-go")
 	if err != nil {
-		return nil, fmt.Errorf("describe the client: %w", err)
+		return nil, fmt.Errorf("encode client info: %w", err)
 	}
 	u, err := url.Parse(cfg.URL)
 	if err != nil {
@@ -29,9 +31,9 @@ func dialWebSocket(ctx context.Context, cfg Config) (transport, error) {
 	over := make(chan error, 1)
 	sdk.OnConnected(func(centrifuge.ConnectedEvent) { offer(over, nil) })
 	sdk.OnDisconnected(func(e centrifuge.DisconnectedEvent) {
-		offer(over, refusedBy(e.Code, e.Reason))
+		offer(over, refusedBy(e.Code, wire.ParseErrorMessage(e.Reason).Detail))
 		if cfg.Disconnected != nil {
-			cfg.Disconnected(e.Code, e.Reason)
+			cfg.Disconnected(e.Code, wire.ParseErrorMessage(e.Reason).Detail)
 		}
 	})
 	sdk.OnError(func(e centrifuge.ErrorEvent) {
@@ -62,7 +64,7 @@ func dialWebSocket(ctx context.Context, cfg Config) (transport, error) {
 	return w, nil
 }
 
-// offer sends the first outcome. Later ones are dropped, because nobody waits for them.
+// offer sends err without blocking. Only the first result is read, so later results may be dropped.
 func offer(over chan<- error, err error) {
 	select {
 	case over <- err:
@@ -78,7 +80,7 @@ func (w *webSocket) rpc(ctx context.Context, method string, data []byte) ([]byte
 		err  error
 	}
 	answered := make(chan answer, 1)
-	go func() { // It ends when the SDK returns, at the latest after Close.
+	go func() { // Exits when RPC returns, which Close forces.
 		res, err := w.sdk.RPC(ctx, method, data)
 		answered <- answer{res.Data, refusal(err)}
 	}()
@@ -90,7 +92,7 @@ func (w *webSocket) rpc(ctx context.Context, method string, data []byte) ([]byte
 	}
 }
 
-// refusal converts an error of the SDK.
+// refusal converts an SDK error to this package's format.
 func refusal(err error) error {
 	var refused *centrifuge.Error
 	if errors.As(err, &refused) {
@@ -113,7 +115,7 @@ func (w *webSocket) subscribe(ctx context.Context, channel string) error {
 		offer(over, nil)
 	})
 	sub.OnError(func(e centrifuge.SubscriptionErrorEvent) { offer(over, refusal(e.Error)) })
-	sub.OnUnsubscribed(func(e centrifuge.UnsubscribedEvent) { offer(over, &Error{Code: e.Code, Msg: e.Reason}) })
+	sub.OnUnsubscribed(func(e centrifuge.UnsubscribedEvent) { offer(over, parseError(e.Code, e.Reason, false)) })
 	if err = sub.Subscribe(); err == nil {
 		select {
 		case err = <-over:
@@ -122,7 +124,7 @@ func (w *webSocket) subscribe(ctx context.Context, channel string) error {
 		}
 	}
 	if err != nil {
-		// Neither can fail: the subscription exists and is removed only here.
+		// These calls cannot fail, because nothing else removes the subscription.
 		_ = sub.Unsubscribe()
 		_ = w.sdk.RemoveSubscription(sub)
 	}

@@ -16,53 +16,53 @@ import (
 	"kith/internal/service/files"
 )
 
-// Admin has the actions that an operator can start.
+// Admin implements the operator's administrative actions.
 type Admin interface {
-	// Backup makes a backup, and returns its path or "s3:NAME". An empty name selects a timestamp.
+	// Backup creates a backup and returns its path or "s3:NAME". The name defaults to a timestamp.
 	Backup(name string) (dir string, files BackupFiles, err error)
-	// CheckFiles compares the objects of files with the rows.
+	// CheckFiles checks the stored file objects against the rows that reference them.
 	CheckFiles(FilesCheckRequest) (files.CheckResult, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
 	DeadLetters(limit int) ([]entity.DeadLetter, int, error)
-	// ReplayDeadLetters delivers every parked tell again, and returns their number.
+	// ReplayDeadLetters redelivers all parked tells and returns how many there were.
 	ReplayDeadLetters() (int, error)
 	// Erase erases a user. It returns when the user's own data is deleted.
 	Erase(tenant, user string) (EraseResult, error)
-	// Export writes the copy of everything that is stored about somebody. Permit comes first: it
-	// tells the person's devices, unless the request is silent.
+	// Permit authorizes a data export and, unless the request is silent, notifies the user's devices. It
+	// must be called before Export, which writes all data stored about the user.
 	Permit(req ExportRequest) (entity.Caller, error)
 	Export(to io.Writer, who entity.Caller, language string) error
-	// Mark gives a person a mark, or removes it, and returns the previous one.
+	// Mark sets or removes a user's mark, such as "verified", and returns the previous mark.
 	Mark(MarkRequest) (before string, err error)
-	// Record stores durably that an operator is going to do something to a person.
+	// Record writes a durable audit record before an operator acts on a user.
 	Record(operator, tenant, user, what string) error
-	// Keys creates or revokes a server key, if the request says so, and lists those of the tenant.
+	// Keys optionally creates or revokes a server key, then lists the tenant's keys.
 	Keys(KeysRequest) (Keys, error)
-	// Search says how far the search index has come. With rebuild, it first throws the index away.
+	// Search returns the status of the search index. If rebuild is true, it first discards the index.
 	Search(rebuild bool) (SearchIndex, error)
-	// Clock returns the time of the process and that of the machine.
+	// Clock returns the server's time and the system time.
 	Clock() Clock
-	// AcceptClock makes the process follow the machine's clock.
+	// AcceptClock makes the server trust and follow the system clock.
 	AcceptClock() (Clock, error)
-	// Cluster does something to the cluster, or without Do returns its status.
+	// Cluster runs the cluster operation named by Do, or returns the cluster's status if Do is empty.
 	Cluster(ClusterRequest) (any, error)
-	// Tail returns what has happened in conversations since the last question.
+	// Tail returns the conversation events after the cursor req.After.
 	Tail(operator string, req TailRequest) (TailResult, error)
-	// Inspections returns the latest times that operators have looked at people's data, at most limit.
+	// Inspections returns up to limit of the most recent audit records of operator access to user data.
 	Inspections(limit int) ([]entity.AuditRecord, error)
 }
 
-// adminPath is the beginning of the paths for operators on this machine.
+// adminPath is the path prefix of the operator endpoints.
 const adminPath = "/admin/"
 
-// maxDeadLetters bounds the dead letters in one response. 1,000 letters take 200 KB of JSON. If
-// there are more, usually one bug caused all of them.
+// maxDeadLetters limits the dead letters in one response to about 200 KB of JSON. A longer list would add
+// little, since that many failures usually share one cause.
 const maxDeadLetters = 1000
 
 // A BackupRequest is the body of POST /admin/backup.
 type BackupRequest struct {
-	Dir string `json:"dir"` // a name in the folder for backups, or the whole path; empty: a timestamp
+	Dir string `json:"dir"` // name in the backup directory, or a full path; defaults to a timestamp
 }
 
 // A BackupResult is the response of POST /admin/backup.
@@ -72,31 +72,31 @@ type BackupResult struct {
 	Files  BackupFiles `json:"files"`
 }
 
-// BackupFiles counts the objects in a backup, which have the bytes of files.
+// BackupFiles summarizes the uploaded file objects in a backup.
 type BackupFiles struct {
 	Objects int64 `json:"objects"`
 	Bytes   int64 `json:"bytes"`
-	Lost    int64 `json:"lost,omitempty"`  // others, which are missing or damaged
-	InS3    bool  `json:"in_s3,omitempty"` // so the backup has none
+	Lost    int64 `json:"lost,omitempty"`  // objects left out because they are missing or corrupt
+	InS3    bool  `json:"in_s3,omitempty"` // the objects are stored in S3 and not included in the backup
 }
 
 // A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.CheckResult.
 type FilesCheckRequest struct {
-	Delete bool `json:"delete"` // the objects that no row names
-	Read   bool `json:"read"`   // all objects, to find those that the disk has changed
+	Delete bool `json:"delete"` // delete unreferenced objects
+	Read   bool `json:"read"`   // read every object to detect corruption
 }
 
 // An ExportRequest is the body of POST /admin/export. The response is a ZIP file.
 type ExportRequest struct {
 	User     string `json:"user"`
 	Tenant   string `json:"tenant"`
-	Language string `json:"language"` // of the pages; empty: English
-	Silent   bool   `json:"silent"`   // do not tell the person, because a law forbids it
+	Language string `json:"language"` // language of the exported pages; defaults to English
+	Silent   bool   `json:"silent"`   // do not notify the user, for cases where the law forbids it
 }
 
 // A MarkRequest is the body of POST /admin/mark.
 type MarkRequest struct {
-	Tenant string `json:"tenant"` // empty: the only one
+	Tenant string `json:"tenant"` // optional if the server has only one tenant
 	User   string `json:"user"`
 	Mark   string `json:"mark"`
 	Reason string `json:"reason"`
@@ -109,17 +109,17 @@ type MarkResult struct {
 
 // A KeysRequest is the body of POST /admin/keys.
 type KeysRequest struct {
-	Tenant  string   `json:"tenant,omitempty"` // empty: the only one
-	Create  string   `json:"create,omitempty"` // the name of a new key
-	Revoke  string   `json:"revoke,omitempty"` // or that of an old one
+	Tenant  string   `json:"tenant,omitempty"` // optional if the server has only one tenant
+	Create  string   `json:"create,omitempty"` // name of the key to create
+	Revoke  string   `json:"revoke,omitempty"` // name of the key to revoke
 	Scopes  []string `json:"scopes,omitempty"`
 	From    []string `json:"from,omitempty"`
-	Seconds uint32   `json:"seconds,omitempty"` // for which the key works from now on
+	Seconds uint32   `json:"seconds,omitempty"` // how long the key stays valid from now
 }
 
 // Keys is the response of POST /admin/keys.
 type Keys struct {
-	Key  string `json:"key,omitempty"` // the new one, which is never shown again
+	Key  string `json:"key,omitempty"` // the newly created key, returned only once
 	Keys []Key  `json:"keys"`
 }
 
@@ -135,19 +135,19 @@ type Key struct {
 // DeadLetters is the response of GET /admin/deadletters.
 type DeadLetters struct {
 	Total int          `json:"total"`
-	Items []DeadLetter `json:"letters"` // the first ones, ordered by sender
+	Items []DeadLetter `json:"letters"` // up to maxDeadLetters, ordered by sender
 }
 
-// A DeadLetter is a parked tell, without its content and without the user for whom it was
-// made.
+// A DeadLetter describes an undelivered tell. It omits the payload and the user on whose behalf the tell
+// was sent.
 type DeadLetter struct {
 	From     string    `json:"from"` // "<tenant>/<kind>/<id>"
-	To       string    `json:"to"`   // kind
+	To       string    `json:"to"`   // the recipient's entity kind
 	Number   uint64    `json:"number"`
 	Method   string    `json:"method"`
 	Reason   string    `json:"reason"`
 	Sent     time.Time `json:"sent"`
-	ParkedAt time.Time `json:"parked_at,omitzero"` // missing: it waits for a server that supports the method
+	ParkedAt time.Time `json:"parked_at,omitzero"` // omitted if the tell is waiting for a server that supports the method
 }
 
 // ReplayResult is the response of POST /admin/deadletters/replay.
@@ -164,18 +164,18 @@ type EraseRequest struct {
 // EraseResult is the response of POST /admin/erase.
 type EraseResult struct {
 	User   string    `json:"user"`
-	At     time.Time `json:"at"`     // when the user was erased, which may have been earlier
-	Places int       `json:"places"` // conversations and names that were told to forget the user
+	At     time.Time `json:"at"`     // time of erasure, which may predate this request
+	Places int       `json:"places"` // number of conversations and names notified of the erasure
 }
 
 // A ClusterRequest is the body of POST /admin/cluster/do.
 type ClusterRequest struct {
 	Do     string `json:"do"`
-	Name   string `json:"name,omitempty"`   // of the node to remove, or to lead
-	Listen string `json:"listen,omitempty"` // for the first invitation
+	Name   string `json:"name,omitempty"`   // node to remove or to make the leader
+	Listen string `json:"listen,omitempty"` // cluster listen address, used for the first invitation
 }
 
-// What a ClusterRequest can do.
+// Values of ClusterRequest.Do.
 const ClusterInvite, ClusterCheck, ClusterRemove, ClusterLead = "invite", "check", "remove", "lead"
 
 // An Invitation is the response to ClusterInvite.
@@ -186,33 +186,34 @@ type Invitation struct {
 func changeCluster(a Admin, body []byte) (any, error) {
 	var req ClusterRequest
 	if err := decodeStrictly(body, &req); err != nil {
-		return nil, entity.Errorf(entity.Invalid, `the body must be like {"do": "lead", "name": "node-b"}`)
+		return nil, errInvalidAdminBody.With(`{"do": "lead", "name": "node-b"}`)
 	}
 	return a.Cluster(req)
 }
 
 // A SearchIndex is the response of GET /admin/search and of POST /admin/search/rebuild.
 type SearchIndex struct {
-	Built    float64 `json:"built"`     // about which share of all conversations it has, from 0 to 1
-	BehindMs int64   `json:"behind_ms"` // for how long it has not caught up with new messages
-	Bytes    uint64  `json:"bytes"`     // on the disk
+	Built    float64 `json:"built"`     // approximate fraction of conversations indexed, from 0 to 1
+	BehindMs int64   `json:"behind_ms"` // how long the index has been lagging behind new messages
+	Bytes    uint64  `json:"bytes"`     // size on disk
 }
 
 // A Clock is the response of GET /admin/clock and of POST /admin/clock/accept.
 type Clock struct {
-	Time     time.Time `json:"time"`     // the time that the process uses
-	Machine  time.Time `json:"machine"`  // the time of the machine's clock
-	Followed bool      `json:"followed"` // the process follows the machine's clock
+	Time     time.Time `json:"time"`     // the time that the server uses
+	Machine  time.Time `json:"machine"`  // the system time
+	Followed bool      `json:"followed"` // whether the server follows the system clock
 }
 
 // A TailRequest is the body of POST /admin/tail.
 type TailRequest struct {
-	Who    string `json:"who"`              // any text that tells this client from others
-	Tenant string `json:"tenant,omitempty"` // empty: all
-	After  uint64 `json:"after"`            // from the last answer; 0: begin now
-	// Reason is why the operator reads messages, which is recorded. Empty: the answer has none.
+	Who    string `json:"who"`              // any string that uniquely identifies this client
+	Tenant string `json:"tenant,omitempty"` // empty means all tenants
+	After  uint64 `json:"after"`            // cursor from the previous response; zero starts from now
+	// Reason is the operator's justification for reading messages, and is recorded in the audit log. If it
+	// is empty, the response omits message content.
 	Reason string `json:"reason,omitempty"`
-	Sudo   string `json:"sudo,omitempty"` // who has become root, by their own account
+	Sudo   string `json:"sudo,omitempty"` // the user who ran sudo, as reported by the client
 }
 
 // A TailResult is the response of POST /admin/tail.
@@ -220,26 +221,26 @@ type TailResult struct {
 	Events  []TailEvent `json:"events"`
 	After   uint64      `json:"after"`
 	Missed  bool        `json:"missed,omitempty"` // some events are missing
-	Tenants int         `json:"tenants"`          // how many are watched
+	Tenants int         `json:"tenants"`          // number of tenants being watched
 }
 
 // TailEvent is a conversation event in a TailResult.
 type TailEvent struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id"`
-	Event          json.RawMessage `json:"event"` // as clients receive it, but without its body if there is no reason
+	Event          json.RawMessage `json:"event"` // in the client format; the body is omitted unless a reason was given
 }
 
-// An Inspection says that an operator has looked at data about people.
+// An Inspection is an audit record of an operator's access to user data.
 type Inspection struct {
 	At       time.Time `json:"at"`
 	Operator string    `json:"operator"`
-	Tenant   string    `json:"tenant,omitempty"` // missing: all
+	Tenant   string    `json:"tenant,omitempty"` // omitted if all tenants were accessed
 	Reason   string    `json:"reason"`
-	About    string    `json:"about,omitempty"` // "u:ann" or "c:17", if it was only one
+	About    string    `json:"about,omitempty"` // set if a single entity was accessed, such as "u:ann" or "c:17"
 }
 
-// Inspections is the response of GET /admin/inspections, the latest first.
+// Inspections is the response of GET /admin/inspections, sorted newest first.
 type Inspections struct {
 	Inspections []Inspection `json:"inspections"`
 }
@@ -248,9 +249,9 @@ type Inspections struct {
 type action struct {
 	verb string
 	run  func(body []byte) (any, error)
-	by   func(operator string, body []byte) (any, error) // instead of run, if it needs the operator's account
+	by   func(operator string, body []byte) (any, error) // replaces run for actions that need the operator's identity
 
-	console bool // the console may use it, too
+	console bool // whether the console may call this action
 }
 
 func (i *InternalServer) actions() map[string]action {
@@ -261,7 +262,7 @@ func (i *InternalServer) actions() map[string]action {
 		adminPath + "erase": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req EraseRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
-				return nil, entity.Errorf(entity.Invalid, `the body must be {"tenant": "name", "user": "id"}`)
+				return nil, errInvalidAdminBody.With(`{"tenant": "name", "user": "id"}`)
 			}
 			if err := a.Record(operator, req.Tenant, req.User, "asked to erase a user"); err != nil {
 				return nil, err
@@ -271,7 +272,7 @@ func (i *InternalServer) actions() map[string]action {
 		adminPath + "mark": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req MarkRequest
 			if err := decodeStrictly(body, &req); err != nil {
-				return nil, entity.Errorf(entity.Invalid, `the body must be {"user": "ann", "mark": "verified", "reason": "…"}`)
+				return nil, errInvalidAdminBody.With(`{"user": "ann", "mark": "verified", "reason": "…"}`)
 			}
 			if err := a.Record(operator, req.Tenant, req.User, "asked to mark a user"); err != nil {
 				return nil, err
@@ -282,7 +283,7 @@ func (i *InternalServer) actions() map[string]action {
 		adminPath + "keys": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
 			var req KeysRequest
 			if err := decodeStrictly(body, &req); err != nil {
-				return nil, entity.Errorf(entity.Invalid, `the body must be {}, {"create": "name", "scopes": ["read"]} or {"revoke": "name"}`)
+				return nil, errInvalidAdminBody.With(`{}, {"create": "name", "scopes": ["read"]} or {"revoke": "name"}`)
 			}
 			return a.Keys(req)
 		}},
@@ -304,7 +305,7 @@ func (i *InternalServer) actions() map[string]action {
 		adminPath + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req TailRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Who == "" {
-				return nil, entity.Errorf(entity.Invalid, `the body must be {"who": "any text", "after": 0}`)
+				return nil, errInvalidAdminBody.With(`{"who": "any text", "after": 0}`)
 			}
 			return a.Tail(operator, req)
 		}},
@@ -319,11 +320,11 @@ func (i *InternalServer) actions() map[string]action {
 // form cannot send.
 func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
 	if ctx.IsPost() && !strings.HasPrefix(string(ctx.Request.Header.ContentType()), "application/json") {
-		unsupported(fasthttp.StatusUnsupportedMediaType, "the body must be application/json").write(ctx)
+		newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With("application/json")).write(ctx)
 		return
 	}
 	if verb := string(ctx.Method()); verb != a.verb {
-		p := unsupported(fasthttp.StatusMethodNotAllowed, "only %s is allowed here", a.verb)
+		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(a.verb))
 		p.allow = a.verb
 		p.write(ctx)
 		return
@@ -333,9 +334,9 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	}
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
-		ctx.Response.ImmediateHeaderFlush = true // Or an early failure would look as if there were no server.
+		ctx.Response.ImmediateHeaderFlush = true // Otherwise an early failure would look like an unreachable server.
 		stream(ctx, write, new(atomic.Int64), func(what string, p any) {
-			i.deps.Log.Error("a stream panicked", "of", what, "panic", fmt.Sprintf("%T", p))
+			i.deps.Log.Error("stream panicked", "stream", what, "panic", fmt.Sprintf("%T", p))
 		})
 		return
 	}
@@ -343,18 +344,18 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	switch {
 	case errors.As(err, &refused):
 		refusal(refused).write(ctx)
-	case err != nil: // The caller is the operator, so they may read the cause.
-		newProblem(fasthttp.StatusInternalServerError, entity.Internal.String(), err.Error()).write(ctx)
+	case err != nil: // Internal errors are safe to show to the operator.
+		refusal(errAdminOperationFailed.With(err)).write(ctx)
 	default:
 		sendJSON(ctx, page(answer))
 	}
 }
 
-// exportFor handles POST /admin/export. The result writes the response.
+// exportFor handles POST /admin/export. It returns a function that streams the response.
 func exportFor(a Admin, operator string, body []byte) (any, error) {
 	var req ExportRequest
 	if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
-		return nil, entity.Errorf(entity.Invalid, `the body must be {"tenant": "name", "user": "id"}`)
+		return nil, errInvalidAdminBody.With(`{"tenant": "name", "user": "id"}`)
 	}
 	if err := a.Record(operator, req.Tenant, req.User, "asked to export everything about a user"); err != nil {
 		return nil, err
@@ -370,7 +371,7 @@ func exportFor(a Admin, operator string, body []byte) (any, error) {
 func backup(a Admin, body []byte) (any, error) {
 	var req BackupRequest
 	if err := decodeStrictly(body, &req); err != nil {
-		return nil, entity.Errorf(entity.Invalid, `the body must be {} or {"dir": "name-of-a-backup"}`)
+		return nil, errInvalidAdminBody.With(`{} or {"dir": "name-of-a-backup"}`)
 	}
 	began := time.Now()
 	dir, copied, err := a.Backup(req.Dir)
@@ -384,12 +385,12 @@ func backup(a Admin, body []byte) (any, error) {
 func checkFiles(a Admin, body []byte) (any, error) {
 	var req FilesCheckRequest
 	if err := decodeStrictly(body, &req); err != nil {
-		return nil, entity.Errorf(entity.Invalid, `the body must be {}, or have "delete": true or "read": true`)
+		return nil, errInvalidAdminBody.With(`{}, {"delete": true} or {"read": true}`)
 	}
 	return a.CheckFiles(req)
 }
 
-// decodeStrictly decodes a body that has no unknown fields.
+// decodeStrictly decodes a JSON body and rejects unknown fields.
 func decodeStrictly(body []byte, into any) error {
 	in := json.NewDecoder(bytes.NewReader(body))
 	in.DisallowUnknownFields()
@@ -415,5 +416,5 @@ func listInspections(latest []entity.AuditRecord) Inspections {
 	return list
 }
 
-// MaxAdminBytes bounds a response to one of the operator's commands, unless it is a stream.
+// MaxAdminBytes limits the size of non-streaming responses from the operator endpoints.
 const MaxAdminBytes = 4 << 20

@@ -20,7 +20,7 @@ type fakeAdmin struct{ replayed int }
 func (a *fakeAdmin) Backup(name string) (string, BackupFiles, error) {
 	switch name {
 	case "taken":
-		return "", BackupFiles{}, entity.Errorf(entity.Conflict, "it exists already")
+		return "", BackupFiles{}, &entity.Error{Code: entity.Conflict, Msg: "it exists already"}
 	case "broken":
 		return "", BackupFiles{}, errors.New("the disk has failed")
 	}
@@ -46,14 +46,14 @@ func (a *fakeAdmin) ReplayDeadLetters() (int, error) {
 
 func (a *fakeAdmin) Erase(tenant, user string) (EraseResult, error) {
 	if user == "nobody" {
-		return EraseResult{}, entity.Errorf(entity.NotFound, "there is no such user")
+		return EraseResult{}, &entity.Error{Code: entity.NotFound, Msg: "there is no such user"}
 	}
 	return EraseResult{User: user, At: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Places: len(tenant)}, nil
 }
 
 func (a *fakeAdmin) Mark(req MarkRequest) (string, error) {
 	if req.User != "ann" {
-		return "", entity.Errorf(entity.NotFound, "there is no user %s", req.User)
+		return "", &entity.Error{Code: entity.NotFound, Msg: "there is no user " + req.User}
 	}
 	return "staff", nil
 }
@@ -66,7 +66,7 @@ func (*fakeAdmin) Record(_, _, _, _ string) error { return nil }
 
 func (*fakeAdmin) Permit(req ExportRequest) (entity.Caller, error) {
 	if req.User != "ann" {
-		return entity.Caller{}, entity.Errorf(entity.NotFound, "there is no user %s", req.User)
+		return entity.Caller{}, &entity.Error{Code: entity.NotFound, Msg: "there is no user " + req.User}
 	}
 	return entity.Caller{User: req.User}, nil
 }

@@ -18,8 +18,8 @@ import (
 	"kith/actors/pb"
 )
 
-// An AI answers the requests of the AI API. Each method returns the reply, to be encoded as JSON, or nil after it has sent
-// events instead. The context ends when the client leaves or the server stops.
+// AI implements the OpenAI-compatible API. Each method returns a reply to encode as JSON, or nil if it
+// streamed events instead. The context is canceled when the client disconnects or the server stops.
 type AI interface {
 	Models(context.Context, *AIRequest) (any, error)
 	Chat(context.Context, *AIRequest) (any, error)
@@ -30,38 +30,41 @@ type AI interface {
 // AIRequest is an authenticated request to the AI API.
 type AIRequest struct {
 	Caller  entity.Caller
-	MayRead bool   // false for a server key without the scope read
+	MayRead bool   // false for a server key without the read scope
 	Model   string // from the path /v1/models/NAME
-	Body    []byte // it is reused after the first event
+	Body    []byte // valid only until the first event is sent
 
-	// Call calls a method as the caller, also an internal one. It costs them what it reads.
+	// Call calls a public or internal method on behalf of the caller. Its reads are charged to the
+	// caller's rate limit.
 	Call func(req proto.Message) (proto.Message, error)
-	// Allowed fails once the caller's device was signed out, or their key revoked.
+	// Allowed returns an error once the caller's device is signed out or their key is revoked.
 	Allowed func() error
-	// Send sends a server-sent event with JSON. After the first one, an error can only be told as another event.
+	// Send sends a JSON-encoded server-sent event. After the first event, errors can be reported only as
+	// further events.
 	Send func(event any) error
 	// KeepAlive starts sending periodic SSE comments, so that proxies and clients do not time out
 	// while a model is slow. A comment counts as the first event. Call it at most once.
 	KeepAlive func()
 }
 
-// An AIError is a refusal that an entity.Error cannot express.
+// An AIError is an error with the additional fields of the OpenAI API.
 type AIError struct {
 	Status     int
-	Code       string
-	Message    string
-	Param      string // the field of the request that is wrong
+	Code       string // replaces the code of Err, for OpenAI clients; optional
+	Err        *entity.Error
+	Param      string // name of the invalid request field
 	RetryAfter time.Duration
-	Final      bool // it is no use to try again soon
+	Final      bool // tells the client not to retry automatically
 }
 
-func (e *AIError) Error() string { return e.Message }
+func (e *AIError) Error() string { return e.Err.Msg }
 
-// ErrClientClosed is the cause with which the context of an AI request ends if its client has left, or does not read.
-var ErrClientClosed = errors.New("the client has left")
+// ErrClientClosed is the cancellation cause of an AI request whose client has disconnected or stopped
+// reading.
+var ErrClientClosed = errors.New("client disconnected")
 
 const (
-	// maxAIRequestBytes bounds the body of a request to the AI API. 256 KiB: about 60,000 tokens of talk.
+	// maxAIRequestBytes limits the size of an AI API request body, to about 60,000 tokens.
 	maxAIRequestBytes = 256 << 10
 
 	// maxKeepAliveInterval is a quarter of the 60 s after which many proxies close an idle response.
@@ -72,11 +75,11 @@ const (
 	askRules  = "Assistants.Grant"
 )
 
-// maxAIRequests returns how many requests to the AI API are answered at once. A quarter of the connections: each may keep
-// its own for half an hour, and downloads may take half.
+// maxAIRequests returns the limit on concurrent AI API requests. It is only a quarter of MaxConns, because
+// a request can hold its connection for 30 minutes, and downloads may use half of all connections.
 func (c Config) maxAIRequests() int { return max(1, c.MaxConns/4) }
 
-// keepAliveInterval returns the time between the comments of an event stream.
+// keepAliveInterval returns the interval between SSE keep-alive comments.
 func (c Config) keepAliveInterval() time.Duration { return min(maxKeepAliveInterval, c.IdleTimeout/4) }
 
 // aiRequests counts the AI requests in flight, and cancels them at shutdown.
@@ -86,7 +89,7 @@ type aiRequests struct {
 	open atomic.Int64
 }
 
-// addAI adds the routes of the AI API, if there is one.
+// addAI registers the AI API routes, unless ai is nil.
 func (s *Server) addAI(ai AI) {
 	if s.aiRequests.ctx, s.aiRequests.end = context.WithCancelCause(context.Background()); ai == nil {
 		return
@@ -96,7 +99,7 @@ func (s *Server) addAI(ai AI) {
 			return s.serveAI(x, answer)
 		})))), verb)
 		r.method, r.ai = s.rulesAt(methodPath+path, rulesOf), true
-		r.options = [][2]string{{fasthttp.HeaderAccessControlAllowHeaders, "Authorization, *"}} // The SDKs send many fields of their own.
+		r.options = [][2]string{{fasthttp.HeaderAccessControlAllowHeaders, "Authorization, *"}} // The OpenAI SDKs send many custom headers.
 		return r
 	}
 	add("models", fasthttp.MethodGet, listRules, ai.Models)
@@ -106,12 +109,12 @@ func (s *Server) addAI(ai AI) {
 	add("moderations", fasthttp.MethodPost, askRules, ai.Moderations)
 }
 
-// serveAI has an AI request answered by another goroutine, and waits for its reply or its first event. So whatever fails
-// before that has a status of its own.
+// serveAI runs answer in a new goroutine and waits for the reply or the first event, so that early
+// failures get a proper HTTP status.
 func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (any, error)) *problem {
 	if s.aiRequests.open.Add(1) > int64(s.cfg.maxAIRequests()) {
 		s.aiRequests.open.Add(-1)
-		return refuse(entity.Overloaded, "too many answers are in progress on this server; try again")
+		return refusal(errTooManyAIRequests)
 	}
 	ctx, cancel := context.WithCancelCause(s.aiRequests.ctx)
 	es := &eventStream{conn: x.ctx.Conn().(*conn), timeout: s.cfg.WriteTimeout, cancel: cancel, begun: make(chan struct{}), done: make(chan struct{})}
@@ -120,7 +123,7 @@ func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (
 	q := s.newAIRequest(x, es)
 	var reply any
 	var p *problem
-	go func() { // It ends with ctx, and the response does not end before it.
+	go func() { // Exits when ctx is canceled. The response waits for this goroutine.
 		defer close(es.done)
 		defer s.aiRequests.open.Add(-1)
 		p = s.withRecovery(func(*exchange) *problem {
@@ -136,7 +139,7 @@ func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (
 	}
 	if es.streams.Load() {
 		x.ctx.SetContentType("text/event-stream; charset=utf-8")
-		x.ctx.Response.Header.Set("X-Accel-Buffering", "no") // Otherwise nginx collects the pieces.
+		x.ctx.Response.Header.Set("X-Accel-Buffering", "no") // Disable response buffering in nginx.
 		x.ctx.SetBodyStream(es, -1)
 		return nil
 	}
@@ -159,7 +162,7 @@ func (s *Server) newAIRequest(x *exchange, es *eventStream) *AIRequest {
 		Call: func(req proto.Message) (proto.Message, error) {
 			reply, p := s.query(x.caller, req)
 			if p != nil {
-				return nil, &AIError{Status: p.Status, Code: p.Code, Message: p.Detail, RetryAfter: p.retryAfter}
+				return nil, &AIError{Status: p.Status, Err: p.err, RetryAfter: p.retryAfter}
 			}
 			return reply, nil
 		},
@@ -170,12 +173,14 @@ func (s *Server) newAIRequest(x *exchange, es *eventStream) *AIRequest {
 	return q
 }
 
-// mayRead reports whether a caller who may write may also be shown messages.
+// mayRead reports whether responses may include message content. It is false only for server keys without
+// the read scope.
 func (x *exchange) mayRead() bool {
 	return x.caller.Key() == "" || slices.Contains(x.scopes, pb.Op_READ)
 }
 
-// stillAllowedConcurrent is stillAllowed for several goroutines. Once it has failed, it fails for all of them.
+// stillAllowedConcurrent is like stillAllowed, but the returned check is safe for concurrent use, and its
+// first error is permanent.
 func (s *Server) stillAllowedConcurrent(x *exchange) func() error {
 	var mu sync.Mutex // guards allowed and ended
 	var ended error
@@ -185,31 +190,31 @@ func (s *Server) stillAllowedConcurrent(x *exchange) func() error {
 		defer mu.Unlock()
 		if ended == nil {
 			if err := allowed(); err != nil {
-				ended = entity.Errorf(entity.Unauthorized, "%s", err)
+				ended = errAccessRevoked.With(err)
 			}
 		}
 		return ended
 	}
 }
 
-// watch calls left if the client closes its side of the connection, or sends more before it has the response, until stop is
-// called. Only so can a client be missed to whom nothing is being written.
+// watch calls left if the client disconnects or sends more data before stop is called. Reading is the only
+// way to detect a disconnect while nothing is being written.
 func (c *conn) watch(left func()) (stop func()) {
 	var stopped atomic.Bool
 	done := make(chan struct{})
-	_ = c.SetReadDeadline(time.Time{}) // If that fails, so does Read.
-	go func() {                        // It ends with the deadline that stop sets.
+	_ = c.SetReadDeadline(time.Time{}) // If this fails, Read fails too.
+	go func() {                        // stop unblocks this goroutine by setting a read deadline.
 		defer close(done)
 		if n, _ := c.Conn.Read(make([]byte, 1)); n > 0 || !stopped.Load() {
 			left()
-			_ = c.Conn.Close() // The goroutine that serves it notices.
+			_ = c.Conn.Close()
 		}
 	}()
 	return func() {
 		stopped.Store(true)
-		_ = c.SetReadDeadline(time.Now()) // As above.
+		_ = c.SetReadDeadline(time.Now())
 		<-done
-		_ = c.SetReadDeadline(time.Time{}) // As above.
+		_ = c.SetReadDeadline(time.Time{})
 	}
 }
 
@@ -223,7 +228,7 @@ type eventStream struct {
 	w       *io.PipeWriter
 	streams atomic.Bool
 	begun   chan struct{} // closed before the first event
-	done    chan struct{} // closed when the request is answered
+	done    chan struct{} // closed when the handler has finished
 	read    bool          // Read was called
 
 	stopKeepAlive func() // nil unless keepAlive was called
@@ -247,7 +252,7 @@ func (es *eventStream) keepAlive(interval time.Duration) {
 			case <-stop:
 				return
 			case <-tick:
-				_ = es.write(": keep-alive", nil) // If the client has left, the request is already cancelled.
+				_ = es.write(": keep-alive", nil) // If the client has disconnected, the request is already canceled.
 			}
 		}
 	}()
@@ -262,7 +267,8 @@ func (es *eventStream) write(prefix string, data []byte) error {
 	return err
 }
 
-// finish ends the events, if there were any. Only a whole answer ends with [DONE].
+// finish closes the stream. If streaming has started, it first sends [DONE] on success or an error event
+// on failure.
 func (es *eventStream) finish(p *problem) {
 	if es.stopKeepAlive != nil {
 		es.stopKeepAlive()
@@ -272,16 +278,16 @@ func (es *eventStream) finish(p *problem) {
 		if p != nil {
 			last = p.forAI()
 		}
-		_ = es.write("data: ", last) // The client has left.
+		_ = es.write("data: ", last) // Fails only if the client has disconnected.
 	}
-	_ = es.w.Close() // It never fails.
+	_ = es.w.Close() // Closing a pipe never fails.
 }
 
 // Read implements io.Reader.
 func (es *eventStream) Read(to []byte) (int, error) {
 	if !es.read {
 		es.read = true
-		es.conn.markBusy() // The handler has returned already.
+		es.conn.markBusy() // The connection was marked idle when the handler returned.
 	}
 	n, err := es.r.Read(to)
 	return n, cmp.Or(es.conn.SetWriteDeadline(time.Now().Add(es.timeout)), err)
@@ -294,15 +300,16 @@ func (es *eventStream) Close() error {
 	return es.conn.SetWriteDeadline(time.Now().Add(es.timeout))
 }
 
-// stop ends the request, and waits for it.
+// stop cancels the request and waits for its handler to return.
 func (es *eventStream) stop() {
 	es.cancel(ErrClientClosed)
-	_ = es.r.CloseWithError(ErrClientClosed) // It never fails.
+	_ = es.r.CloseWithError(ErrClientClosed) // Closing a pipe never fails.
 	<-es.done
 	es.unwatch()
 }
 
-// statusClientClosed is for metrics: nobody reads the response. nginx has the same number.
+// statusClientClosed is nginx's status code for a client that disconnected early. It appears only in
+// metrics.
 const statusClientClosed = 499
 
 func aiProblem(err error) *problem {
@@ -311,16 +318,17 @@ func aiProblem(err error) *problem {
 	case err == nil:
 		return nil
 	case errors.Is(err, ErrClientClosed):
-		return newProblem(statusClientClosed, entity.Expired.String(), ErrClientClosed.Error())
+		return newProblem(statusClientClosed, errClientDisconnected)
 	case errors.As(err, &e):
-		p := newProblem(e.Status, e.Code, e.Message)
+		p := newProblem(e.Status, e.Err)
+		p.Code = cmp.Or(e.Code, p.Code)
 		p.param, p.retryAfter, p.final = e.Param, e.RetryAfter, e.Final
 		return p
 	}
 	return refusal(entity.Public(err))
 }
 
-// rewriteForAI replaces the body that write has written.
+// rewriteForAI replaces the response body set by write with an OpenAI-style error.
 func (p *problem) rewriteForAI(ctx *fasthttp.RequestCtx) {
 	if p.final {
 		ctx.Response.Header.Set("X-Should-Retry", "false")
@@ -329,9 +337,12 @@ func (p *problem) rewriteForAI(ctx *fasthttp.RequestCtx) {
 	ctx.SetBody(p.forAI())
 }
 
-// forAI returns the problem as an error of the OpenAI API.
+// forAI encodes the problem in the OpenAI error format.
 func (p *problem) forAI() []byte {
-	e := map[string]any{"message": p.Detail, "type": "invalid_request_error", "code": p.Code, "param": nil}
+	e := map[string]any{"message": p.Detail, "type": "invalid_request_error", "code": p.Code, "param": nil, "reason": p.Reason}
+	if len(p.Params) > 0 {
+		e["params"] = p.Params
+	}
 	switch {
 	case p.Status == fasthttp.StatusUnauthorized:
 		e["type"] = "authentication_error"
@@ -347,7 +358,7 @@ func (p *problem) forAI() []byte {
 	}
 	body, err := json.Marshal(map[string]any{"error": e})
 	if err != nil {
-		panic(err) // Not possible: there are only strings.
+		panic(err) // Marshaling strings cannot fail.
 	}
 	return body
 }

@@ -10,13 +10,12 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A Verifier checks a token and returns its caller. *auth.Cache is one.
+// A Verifier checks a token and returns its caller. *auth.Cache implements it.
 type Verifier interface {
 	Verify(token string) (entity.Caller, auth.Lease, *entity.Error)
 }
 
-// The values of WWW-Authenticate (RFC 6750 §3), for a request without a token and for one
-// with an invalid token.
+// WWW-Authenticate challenges for a missing and an invalid token (RFC 6750 §3).
 const (
 	challengeNone    = `Bearer realm="kith"`
 	challengeInvalid = `Bearer realm="kith", error="invalid_token"`
@@ -29,7 +28,7 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		field := x.header("Authorization")
 		if len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
-			p := refuse(entity.Unauthorized, "there is no token; send it as \"Authorization: Bearer …\"")
+			p := refusal(auth.ErrTokenRequired)
 			p.challenge = challengeNone
 			return p
 		}
@@ -38,7 +37,7 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 			return s.authenticateKey(x, tenant, hash, next)
 		}
 		if x.ctx.Request.Header.Peek(userHeader) != nil {
-			return refuse(entity.Denied, "only a server key can act as somebody else (%s)", userHeader)
+			return refusal(errImpersonationDenied)
 		}
 		caller, lease, err := s.tokens.Verify(token)
 		if err != nil {
@@ -49,13 +48,12 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 	}
 }
 
-// maxRegistrations bounds the cache of registered devices. 32,768 devices take about
-// 4 MB. A device that was evicted is registered again, which changes nothing and costs
-// one call of its user's entity.
+// maxRegistrations limits the cache of registered devices to about 4 MB. Registration is idempotent, so an
+// eviction costs only one extra call to the user's entity.
 const maxRegistrations = 1 << 15
 
-// device is the key of a device in the cache. Tokens without an issue time have an entry
-// of their own, because they say nothing about the other tokens.
+// device is the key of the registration cache. Tokens without an iat claim get a separate entry, because
+// they cannot be ordered relative to the device's other tokens.
 type device struct {
 	user  ratelimit.User
 	name  string
@@ -66,20 +64,20 @@ func (x *exchange) device() device {
 	return device{ratelimit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
 }
 
-// registrationTTL is how long a device remains in the cache. An hour: what a tenant requires of its
-// users can depend on the time, for example the terms.
+// registrationTTL is how long a registration is cached. Entries must expire because a tenant's
+// requirements, such as accepting new terms, can take effect over time.
 const registrationTTL = time.Hour
 
-// A registration says that a device is registered. All of its tokens that were issued at
-// the time since or later are valid, until a device of the user is signed out.
+// A registration is a cached result of Devices.Connect. It covers the device's tokens that were issued at
+// or after since, and is invalidated when any of the user's devices is signed out.
 type registration struct {
-	until    int64 // Unix seconds; 0: the device is not registered
+	until    int64 // expiry in Unix seconds, or 0 if the device is not registered
 	since    int64
 	signOuts uint32 // the value of Deps.SignOuts before the check
-	born     uint32 // as in the token, which may have got it since
+	born     uint32 // birth date claim, which a newer token may add or change
 
-	// Tokens that were issued before this time were refused at their last use. That only decides who
-	// pays for their next check.
+	// Tokens issued before refusedBefore were rejected when last used. This determines only which rate
+	// limit their next check is charged to.
 	refusedBefore int64
 }
 
@@ -87,8 +85,8 @@ type registration struct {
 // calls it when it connects.
 const connectName = "Devices.Connect"
 
-// withRegistration registers the user and device of a token on its first request, as WebSocket
-// sessions do when they connect. If the registration is refused, the request is refused too.
+// withRegistration registers a token's user and device on first use, as WebSocket sessions do when they
+// connect. If registration fails, the request fails.
 func (s *Server) withRegistration(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		signOuts := s.signOuts(x.caller)
@@ -98,16 +96,14 @@ func (s *Server) withRegistration(next handlerFunc) handlerFunc {
 		if p := next(x); p != nil || !x.route.method.ReadOnly() || s.signOuts(x.caller) == signOuts {
 			return p
 		}
-		// The device may have been signed out during the call. Then the result of a query
-		// must not be returned. A command has taken effect, so its result is always
-		// returned.
+		// The device may have been signed out during the query, so check again before returning the
+		// result. Commands skip this check because they have already taken effect.
 		return s.register(x)
 	}
 }
 
-// register calls Devices.Connect, and refuses the request if that call is refused. If the user
-// does not meet a requirement, only a few methods are allowed. It does nothing if the device is
-// in the cache.
+// register calls Devices.Connect unless the device's registration is cached. A user with an unmet
+// requirement may call only the methods marked Always.
 func (s *Server) register(x *exchange) *problem {
 	if x.caller.Key() != "" {
 		return s.recordImpersonation(x)
@@ -122,10 +118,10 @@ func (s *Server) register(x *exchange) *problem {
 	reply, p := s.await(&entity.Call{Method: s.connect, To: x.caller.Ref(), Caller: x.caller, Req: req}, 0)
 	s.cacheRegistration(x, p)
 	switch {
-	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token. In HTTP, this is Unauthorized.
-		return refuse(entity.Unauthorized, "%s", p.Detail)
-	case p != nil && p.Code == entity.Unknown.String(): // The request itself was not started.
-		return refuse(entity.Overloaded, "the server could not check whether this device is signed in; try again")
+	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token, which HTTP signals with 401.
+		return refusal(errTokenOutdated.With(p.Detail))
+	case p != nil && p.Code == entity.Unknown.String(): // The actual request has not started, so it is safe to retry.
+		return refusal(errDeviceCheckTimeout)
 	case p != nil:
 		return p
 	}
@@ -142,7 +138,7 @@ func (s *Server) register(x *exchange) *problem {
 	return nil
 }
 
-// cacheRegistration remembers whether the user's entity has refused a token.
+// cacheRegistration records whether the user's entity rejected the token.
 func (s *Server) cacheRegistration(x *exchange, p *problem) {
 	s.registrations.Update(x.device(), func(r registration) registration {
 		switch {

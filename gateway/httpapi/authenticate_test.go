@@ -103,7 +103,7 @@ func TestSignOut_DuringQueryHidesResult(t *testing.T) {
 		out := &refusingSubmitter{fakeNode: fx.node}
 		fx.server.submitter = out
 		fx.node.answers(func(c *entity.Call, done func(entity.Result)) {
-			out.refuse.Store(entity.Errorf(code, "this device was signed out"))
+			out.refuse.Store(&entity.Error{Code: code, Msg: "this device was signed out"})
 			fx.signOuts.Add(1)
 			ordinary(c, done)
 		})
@@ -123,7 +123,7 @@ func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
 	born := &refusingSubmitter{fakeNode: fx.node}
-	born.refuse.Store(entity.Errorf(entity.Restricted, "say when you were born"))
+	born.refuse.Store(&entity.Error{Code: entity.Restricted, Msg: "say when you were born"})
 	fx.server.submitter = born
 	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	if p := wantProblem(t, resp, body, http.StatusForbidden, "restricted"); p.Detail != "say when you were born" {
@@ -182,7 +182,7 @@ func TestRateLimit_RevokedTokenHasOwnBucket(t *testing.T) {
 	fx.server.submitter = out
 	stolen := fx.issued(t, "Messages.Send", "", time.Hour)
 	for range 2 {
-		out.refuse.Store(entity.Errorf(entity.Unauthorized, "this device was signed out"))
+		out.refuse.Store(&entity.Error{Code: entity.Unauthorized, Msg: "this device was signed out"})
 		for range 4 {
 			do(t, stolen)
 		}

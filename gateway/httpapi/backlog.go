@@ -8,18 +8,21 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A body stays in memory until its client has sent all of it, and a response until they have read it. Nobody can make them do
-// either. So all of these have one bound. Beyond it the oldest loses its connection: to refuse the newest would let those who
-// stall keep out those who do not.
+// A request body stays in memory until the client finishes sending it, and a response until the client has
+// read it. Because clients can stall, these buffers share one memory limit, the backlog. When it is
+// exceeded, the oldest connection is closed. Rejecting the newest instead would let stalled clients lock
+// out healthy ones.
 
 const (
-	// maxBacklog bounds their bytes, like those of requests in progress.
+	// maxBacklog limits the total bytes of buffered request and response bodies.
 	maxBacklog = ratelimit.MaxInFlightBytes
-	// minBacklogBytes leaves out the small ones. The kernel takes them at once.
+	// minBacklogBytes is the smallest body that is tracked. Smaller bodies fit in the kernel's socket
+	// buffers.
 	minBacklogBytes = 16 << 10
 )
 
-// backlog has the connections with such a body or response, the oldest first. The listener's mu guards it.
+// backlog lists the connections that hold a large request or response body, oldest first. It is guarded by
+// listener.mu.
 type backlog struct {
 	conns list.List // of *conn
 	bytes int
@@ -27,14 +30,15 @@ type backlog struct {
 
 // backlogEntry is one connection's share of the backlog.
 type backlogEntry struct {
-	shared bool // The body of its response is the same for all, and takes no memory of its own.
-	left   int  // Bytes of the response that are not written. Only the goroutine of the connection uses these two.
+	shared bool // the response body is shared, so it uses no extra memory
+	left   int  // unwritten response bytes; only the connection's goroutine uses shared and left
 
-	bytes   int           // The listener's mu guards these two.
-	element *list.Element // In the backlog; nil: there is no backlog entry.
+	bytes   int           // guarded by listener.mu, as is element
+	element *list.Element // nil if the connection is not in the backlog
 }
 
-// setBacklog sets the bytes that a connection has in the backlog.
+// setBacklog records how many bytes c has buffered, and evicts the oldest connections if the total exceeds
+// maxBacklog.
 func (c *conn) setBacklog(bytes int) {
 	if bytes < minBacklogBytes {
 		return
@@ -54,7 +58,7 @@ func (c *conn) setBacklog(bytes int) {
 	}
 }
 
-// trackResponse counts a response until it is written.
+// trackResponse adds a large response to the backlog until it has been written.
 func (c *conn) trackResponse(ctx *fasthttp.RequestCtx) {
 	if !c.backlog.shared && !ctx.IsHead() && !ctx.Response.IsBodyStream() && len(ctx.Response.Body()) >= minBacklogBytes {
 		c.backlog.left = len(ctx.Response.Body())
@@ -63,7 +67,7 @@ func (c *conn) trackResponse(ctx *fasthttp.RequestCtx) {
 	c.backlog.shared = false
 }
 
-// Write also ends the backlog entry, with its last bytes.
+// Write implements net.Conn. It removes c from the backlog once the response is fully written.
 func (c *conn) Write(b []byte) (n int, err error) {
 	if n, err = c.Conn.Write(b); c.backlog.left > 0 {
 		if c.backlog.left -= n; c.backlog.left <= 0 {
@@ -75,7 +79,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// clearBacklog ends the backlog entry of a connection, if it has one. The caller holds mu.
+// clearBacklog removes c from the backlog, if present. The caller holds mu.
 func (l *listener) clearBacklog(c *conn) {
 	if c.backlog.element != nil {
 		l.backlog.conns.Remove(c.backlog.element)

@@ -45,6 +45,7 @@ func settings(read, idle, write time.Duration) *fasthttp.Server {
 // errors also appear in responses, in metrics or as the result of Serve.
 type discardLogger struct{}
 
+// Printf implements fasthttp.Logger.
 func (discardLogger) Printf(string, ...any) {}
 
 // serve serves ln until shutdown, or until ln fails.
@@ -63,7 +64,7 @@ func (s *baseServer) serve(ln net.Listener) error {
 	return nil
 }
 
-// shutdown ends serve. See Server.Shutdown.
+// shutdown stops the server gracefully. See Server.Shutdown.
 func (s *baseServer) shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopped = true
@@ -73,8 +74,8 @@ func (s *baseServer) shutdown(ctx context.Context) error {
 		return nil
 	}
 	err := s.http.ShutdownWithContext(ctx)
-	// fasthttp does not close the connections whose requests take too long. And it may not
-	// have registered a new listener yet. So shut closes both.
+	// fasthttp leaves the connections of slow requests open, and may not have registered a new listener
+	// yet, so close both here.
 	if cut := ln.closeAll(); err != nil {
 		return fmt.Errorf("shut down http: %w; %d connections were closed early", err, cut)
 	}

@@ -9,33 +9,33 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
 	"kith/gateway/wire"
 )
 
-// bodies are buffers for the bodies of requests. They grow with the received data, not
-// with the announced length. The garbage collector empties the pool.
+// bodies is a pool of request body buffers. A buffer grows as data arrives, regardless of the declared
+// Content-Length.
 var bodies = sync.Pool{New: func() any { return new(buffer) }}
 
 const (
-	// maxOpenBytes bounds the body of a method that needs no token. 16 KiB: the answer of the largest
-	// passkey has a third of that.
+	// maxOpenBytes limits the body size of unauthenticated requests. It is three times the size of the
+	// largest passkey response.
 	maxOpenBytes = 16 << 10
-	// minBufferBytes is enough for a usual message.
+	// minBufferBytes is the initial buffer size, which fits a typical message.
 	minBufferBytes = 512
 )
 
-// slowBody is the time after which a server key is checked again: it may have been revoked meanwhile.
+// slowBody is how long reading a body may take before the server key is checked again, in case it has been
+// revoked.
 const slowBody = 100 * time.Millisecond
 
-// withBody reads the body of a request. This happens after authentication, so that an
-// unauthenticated client can make the server store no more than a header. Until the body is there,
-// the connection can be closed to make room: no limit of its user has counted it yet.
+// withBody reads the request body. It runs after authentication, so that only the headers of a rejected
+// request are buffered. The connection remains evictable until the body has arrived, because no per-user
+// limit applies to it yet.
 func (s *Server) withBody(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		b := bodies.Get().(*buffer)
 		defer func() {
-			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // A larger one would be held without being counted.
+			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // Pooling larger buffers would hold memory outside the backlog limit.
 				bodies.Put(b)
 			}
 		}()
@@ -46,7 +46,7 @@ func (s *Server) withBody(next handlerFunc) handlerFunc {
 			most = maxAIRequestBytes
 		}
 		if err := c.SetReadDeadline(time.Now().Add(s.cfg.BodyTimeout)); err != nil {
-			return invalidBody() // The connection was just closed to make room for another.
+			return invalidBody() // The connection was just evicted.
 		}
 		if p := receive(b, &x.ctx.Request, most, c.setBacklog); p != nil {
 			return p
@@ -62,10 +62,10 @@ func (s *Server) withBody(next handlerFunc) handlerFunc {
 	}
 }
 
-// receive reads the body of r into b. After a refusal the connection is closed, because
-// the rest of the body is still to come.
+// receive reads up to most bytes of r's body into b. On error, part of the body may be unread, so the
+// connection cannot be reused.
 func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *problem {
-	announced := r.Header.ContentLength() // Negative: chunked, or no body.
+	announced := r.Header.ContentLength() // Negative if the body is chunked or absent.
 	if announced > most {
 		return largeBody(most)
 	}
@@ -78,17 +78,19 @@ func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *p
 		return requestTimeout()
 	case len(*b) > most:
 		return largeBody(most)
-	case err != nil, announced >= 0 && len(*b) != announced: // fasthttp does not notice if the stream ends before the body.
+	case err != nil, announced >= 0 && len(*b) != announced: // fasthttp does not detect a truncated body.
 		return invalidBody()
 	}
-	_ = r.CloseBodyStream() // It cannot fail: the body was read to its end.
+	_ = r.CloseBodyStream() // Cannot fail once the body is fully read.
 	return nil
 }
 
-// A buffer never grows beyond what it may hold. A bytes.Buffer would take twice as much.
+// A buffer holds a request body. Its capacity never exceeds the size limit, whereas a bytes.Buffer could
+// allocate twice that.
 type buffer []byte
 
-// fill reads until r ends, or b has most bytes. It says how much memory it takes.
+// fill reads from r until EOF or until b holds most bytes. It calls takes with the new capacity whenever b
+// grows.
 func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 	for len(*b) < most {
 		if len(*b) == cap(*b) {
@@ -107,17 +109,17 @@ func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 }
 
 func largeBody(most int) *problem {
-	p := refuse(entity.TooLarge, "the body may have at most %d bytes", most)
+	p := refusal(errBodyTooLarge.With(most))
 	p.Limit = most
 	return p
 }
 
 func invalidBody() *problem {
-	p := refuse(entity.Invalid, "the body does not match the header")
+	p := refusal(errMalformedBody)
 	p.hangUp = true
 	return p
 }
 
 func requestTimeout() *problem {
-	return newProblem(fasthttp.StatusRequestTimeout, entity.Expired.String(), "the request did not arrive in time")
+	return newProblem(fasthttp.StatusRequestTimeout, errRequestTimeout)
 }

@@ -14,19 +14,21 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// calendarRate is for one calendar at one address. Programs ask every few minutes at most, and somebody who has just
-// answered may press "refresh" a few times. A program that is refused keeps what it has. Wrong paths are not counted: each costs
-// one row, and they would shut out everybody whose calendar the same provider keeps.
+// calendarRate is the rate limit per calendar and IP address. Calendar apps poll every few minutes at
+// most, and keep their cached copy if rejected. The burst allows for manual refreshes. Invalid URLs are
+// not counted: each costs only one row read, and limiting them would lock out all users of the same
+// calendar provider.
 var calendarRate = ratelimit.Rate{Each: 30 * time.Second, Burst: 20}
 
-// calendarClient is the rate limit key of a calendar feed: one calendar at one address.
+// calendarClient is the rate limit key for calendar feeds.
 type calendarClient struct {
 	from     netip.Prefix
 	calendar conversation.CalendarAddress
 }
 
-// addCalendars adds the route of all calendars. Their paths are secrets, so they need no token. clients returns where
-// tenants have the web client, for links to it; nil: it is not served.
+// addCalendars registers the route for calendar feeds. Their URLs are secret, so no token is required.
+// clients returns each tenant's web client URL for use in links, and is nil if the web client is not
+// served.
 func (s *Server) addCalendars(clients func() []Site) {
 	buckets := ratelimit.NewBuckets[calendarClient]()
 	s.addRoute(conversation.CalendarPath, "calendar", func(x *exchange) *problem {
@@ -49,7 +51,7 @@ func (s *Server) addCalendars(clients func() []Site) {
 	}, fasthttp.MethodGet, fasthttp.MethodHead).below = true
 }
 
-// calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
+// calendarOf resolves the requested calendar and its owner, and applies calendarRate.
 func (s *Server) calendarOf(x *exchange, buckets ratelimit.Buckets[calendarClient]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.lastSegment())
 	owner = ratelimit.AnonymousCaller(address.Owner.Tenant, s.client(x))
@@ -61,18 +63,18 @@ func (s *Server) calendarOf(x *exchange, buckets ratelimit.Buckets[calendarClien
 		return address, owner, p
 	}
 	if wait := buckets.Take(calendarClient{ratelimit.AddressOf(s.client(x)), address}, calendarRate, s.now()); wait > 0 {
-		return address, owner, tooManyRequests(wait, "this calendar is asked for too often; once an hour is enough")
+		return address, owner, tooManyRequests(wait)
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
 	return address, owner, nil
 }
 
-// readCalendar applies the request limit to all calendars of a person together, whichever address asks. It is not the person's
-// own, or whoever has the address could lock them out.
+// readCalendar reads a calendar, subject to one rate limit for all of the owner's calendars. This limit is
+// separate from the owner's own, so that someone with the URL cannot lock the owner out.
 func (s *Server) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (proto.Message, *problem) {
 	programs := ratelimit.CalendarsOf(owner)
 	if wait := s.requests.Take(programs, s.policy(owner.Tenant), s.now()); wait > 0 {
-		return nil, tooManyRequests(wait, "the calendars of this person are asked for too often; once an hour is enough")
+		return nil, tooManyRequests(wait)
 	}
 	c, refused := s.registry.NewInternalCall(owner, req)
 	if refused != nil {
@@ -92,14 +94,14 @@ func clientOf(clients func() []Site, t entity.Tenant) string {
 	return ""
 }
 
-// tooManyRequests refuses a request that can be repeated after a time.
-func tooManyRequests(wait time.Duration, sentence string) *problem {
-	p := refuse(entity.Exhausted, "%s", sentence)
+// tooManyRequests returns a rate limit error with Retry-After set to wait.
+func tooManyRequests(wait time.Duration) *problem {
+	p := refusal(entity.ErrRateLimited)
 	p.retryAfter = wait
 	return p
 }
 
-// query runs a query of the gateway's own.
+// query runs an internal call on behalf of caller.
 func (s *Server) query(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
 	c, refused := s.registry.NewInternalCall(caller, req)
 	if refused != nil {

@@ -12,7 +12,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// serveCall turns the request into a call and the call's result into the response.
+// serveCall decodes the request, runs the method and encodes the response.
 func (s *Server) serveCall(x *exchange) *problem {
 	in, out, p := negotiate(&x.ctx.Request.Header, len(x.body))
 	if p != nil {
@@ -33,14 +33,14 @@ func (s *Server) serveCall(x *exchange) *problem {
 	body, err := out.payload.Append(x.ctx.Response.SwapBody(nil)[:0], reply)
 	x.ctx.Response.SwapBody(body)
 	if err != nil {
-		s.log.Error("http reply cannot be encoded", "method", x.route.name, "as", out.name)
+		s.log.Error("cannot encode http response", "method", x.route.name, "content_type", out.name)
 		return x.internalError()
 	}
 	x.ctx.SetContentType(out.name)
 	return nil
 }
 
-// run has a request answered by its entity, or by the gateway.
+// run dispatches a request to its entity or to a gateway Handler.
 func (s *Server) run(x *exchange, req proto.Message, size int) (proto.Message, *problem) {
 	if x.route.method.Gateway {
 		return s.callHandler(x, req)
@@ -49,9 +49,8 @@ func (s *Server) run(x *exchange, req proto.Message, size int) (proto.Message, *
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	// The caller is considered to be waiting until the call is answered, even if that is
-	// a timeout. A closed connection does not count as gone: the client may have closed
-	// only its own side, and still wait for the response.
+	// Cancel the call only after it returns or times out. EOF on the connection does not cancel it,
+	// because the client may have half-closed and still expect the response.
 	var answered atomic.Bool
 	c.Canceled = answered.Load
 	x.begun = !c.Method.ReadOnly()
@@ -59,14 +58,13 @@ func (s *Server) run(x *exchange, req proto.Message, size int) (proto.Message, *
 	return s.await(c, size)
 }
 
-// await runs a call and waits for its result, which is durable by then. Meanwhile the
-// connection uses only its goroutine. size is the memory that the request needs, in
-// bytes.
+// await submits a call and blocks until its result is durable or CallTimeout expires. size is the
+// request's memory use in bytes.
 func (s *Server) await(c *entity.Call, size int) (proto.Message, *problem) {
 	return s.awaitFor(ratelimit.UserOf(c.Caller), c, size)
 }
 
-// awaitFor is await for a call that counts against the limits of somebody else than its caller.
+// awaitFor is like await, but charges the call to user instead of its caller.
 func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *problem) {
 	if refused := s.requests.TakeLookup(c, s.policy(c.Caller.Tenant), s.now); refused != nil {
 		return nil, refusal(refused)
@@ -75,7 +73,7 @@ func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.
 	if refused := s.requests.ReserveMemory(user, size); refused != nil {
 		return nil, refusal(refused)
 	}
-	done := make(chan entity.Result, 1) // Buffered: after a timeout, nobody receives the result.
+	done := make(chan entity.Result, 1) // Buffered so that the send does not block after a timeout.
 	s.submitter.Submit(c, func(r entity.Result) {
 		s.requests.ReleaseMemory(user, size)
 		s.requests.Charge(user.ForMethod(c.Method), s.policy(c.Caller.Tenant), r, s.now)
@@ -91,14 +89,14 @@ func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.
 		return r.Reply, nil
 	case <-late.C:
 		if c.Method.ReadOnly() {
-			return nil, refuse(entity.Overloaded, "there was no answer in time; try again")
+			return nil, refusal(errQueryTimeout)
 		}
-		return nil, refuse(entity.Unknown, "there was no answer in time, so the request may have taken effect; try again with the same request_id")
+		return nil, refusal(errCommandTimeout)
 	}
 }
 
-// applyIdempotencyKey sets the request id from the header field Idempotency-Key, which generic
-// clients and proxies support. Queries have no request id.
+// applyIdempotencyKey sets request_id from the Idempotency-Key header, which generic HTTP clients and
+// proxies support. It does nothing for queries.
 func (r *route) applyIdempotencyKey(h *fasthttp.RequestHeader, req proto.Message) *problem {
 	key := string(h.Peek("Idempotency-Key"))
 	if key == "" || r.requestID == nil {
@@ -112,5 +110,5 @@ func (r *route) applyIdempotencyKey(h *fasthttp.RequestHeader, req proto.Message
 		m.Set(r.requestID, protoreflect.ValueOfString(key))
 		return nil
 	}
-	return refuse(entity.Invalid, "the Idempotency-Key and the request_id differ; send only one of them, or the same value in both")
+	return refusal(errIdempotencyKeyMismatch)
 }

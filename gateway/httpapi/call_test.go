@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -93,7 +94,7 @@ func TestCall_MapsCodesToStatuses(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
 	for code := entity.Internal; code <= entity.Unknown; code++ {
-		fx.node.answers(refusing(entity.Errorf(code, "a sentence about %v", code)))
+		fx.node.answers(refusing(&entity.Error{Code: code, Msg: "a sentence about %v"}))
 		resp, body := do(t, fx.request(t, "Messages.Send", hello))
 		p := wantProblem(t, resp, body, code.HTTP(), code.String())
 		if want := "a sentence about " + code.String(); p.Detail != want {
@@ -189,7 +190,7 @@ func TestCall_HidesInternalMethods(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.Instance, b.Instance = "", ""
-	if a != b {
+	if !reflect.DeepEqual(a, b) {
 		t.Errorf("answers differ: %+v and %+v", a, b)
 	}
 }
@@ -268,7 +269,7 @@ func (s *refusingSubmitter) Submit(c *entity.Call, done func(entity.Result)) {
 	case c.Method.Name != connectName || refusal == nil:
 		s.fakeNode.Submit(c, done)
 	case refusal.Code == entity.Restricted: // The device is registered.
-		go done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: refusal.Msg}})
+		go done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: refusal.Proto()}})
 	default:
 		refusing(refusal)(c, done)
 	}
@@ -278,7 +279,7 @@ func TestRegistration_RefusalIsNotCached(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
 	s := &refusingSubmitter{fakeNode: fx.node}
-	s.refuse.Store(entity.Errorf(entity.Denied, "new devices are not accepted"))
+	s.refuse.Store(&entity.Error{Code: entity.Denied, Msg: "new devices are not accepted"})
 	fx.server.submitter = s
 	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	p := wantProblem(t, resp, body, http.StatusForbidden, "denied")
@@ -286,7 +287,7 @@ func TestRegistration_RefusalIsNotCached(t *testing.T) {
 		t.Errorf("detail = %q and %d sends, want the refusal and none", p.Detail, len(fx.node.asked("Messages.Send")))
 	}
 	// Whatever the result of the registration is, the request itself has not begun.
-	s.refuse.Store(entity.Errorf(entity.Unknown, "there was no answer in time"))
+	s.refuse.Store(&entity.Error{Code: entity.Unknown, Msg: "there was no answer in time"})
 	resp, body = do(t, fx.request(t, "Messages.Send", hello))
 	wantProblem(t, resp, body, http.StatusServiceUnavailable, "overloaded")
 	s.refuse.Store(nil)
@@ -396,7 +397,7 @@ func TestCall_HalfClosedConnectionGetsResponse(t *testing.T) {
 		go func() {
 			<-closed
 			if c.Canceled() {
-				done(entity.Result{Err: entity.Errorf(entity.Expired, "nobody waits for the answer")})
+				done(entity.Result{Err: &entity.Error{Code: entity.Expired, Msg: "nobody waits for the answer"}})
 				return
 			}
 			done(entity.Result{Reply: &pb.HistoryResponse{}})

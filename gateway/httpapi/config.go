@@ -9,50 +9,46 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A Config has the limits of the HTTP API. The comments of the fields name the defaults
-// and their reasons; DefaultConfig returns them.
+// A Config contains the limits and timeouts of the HTTP API. Start from DefaultConfig.
 type Config struct {
-	// MaxHeaderBytes bounds a request's first line and header fields. 8 KiB: the usual
-	// limit of proxies. Each connection that is sending a request has a buffer of this
-	// size.
+	// MaxHeaderBytes limits the combined size of the request line and headers. Each connection allocates a
+	// buffer of this size while receiving a request. Default: 8 KiB, the usual limit of proxies.
 	MaxHeaderBytes int `toml:"max_header_bytes"`
 
-	// HeaderTimeout bounds the time until the header and the first byte of the body have
-	// arrived. It starts with a new connection, and on an idle connection with the first
-	// byte of a request. 5 s.
+	// HeaderTimeout is the time allowed for the headers and the first byte of the body to arrive. It
+	// starts when the connection opens or, on a reused connection, at the request's first byte. Default: 5
+	// seconds.
 	HeaderTimeout time.Duration `toml:"header_timeout"`
-	// BodyTimeout is how long the body may take after the header. 15 s.
+	// BodyTimeout is the time allowed for the body to arrive after the headers. Default: 15 seconds.
 	BodyTimeout time.Duration `toml:"body_timeout"`
-	// IdleTimeout is how long a connection may wait for its next request. 60 s.
+	// IdleTimeout is how long a connection stays open between requests. Default: 60 seconds.
 	IdleTimeout time.Duration `toml:"idle_timeout"`
-	// WriteTimeout is how long the client may take to read the response. 15 s.
+	// WriteTimeout is the time allowed for the client to read the response. Default: 15 seconds.
 	WriteTimeout time.Duration `toml:"write_timeout"`
-	// CallTimeout is how long a call may take. 10 s: a result waits for only a few
-	// fsyncs, so a longer wait means that the disk has a problem, and the client should
-	// try again.
+	// CallTimeout is the time allowed for a call to complete. A call normally waits for only a few fsyncs,
+	// so a timeout suggests a disk problem. Default: 10 seconds.
 	CallTimeout time.Duration `toml:"call_timeout"`
-	// UploadStallTimeout is how long an upload may stand still. Zero means 30 s. It is not a setting: tests shorten it.
+	// UploadStallTimeout is how long an upload may make no progress. Zero means 30 seconds. Only tests set
+	// it.
 	UploadStallTimeout time.Duration `toml:"-"`
 
-	// MaxConns bounds the open connections. 2,048: each takes up to 48 KiB, and
-	// larger bodies and responses 64 MiB together. They count towards the process's limit of open files.
+	// MaxConns limits the number of open connections. Each uses a file descriptor and up to 48 KiB, and
+	// large bodies share another 64 MiB. Default: 2,048.
 	MaxConns int `toml:"max_conns"`
-	// MaxConnsPerIP bounds the connections from one IPv4 address or one IPv6 network of
-	// 64 bits, which is what one customer has. 200. Behind a trusted proxy it bounds the
-	// simultaneous requests of one client.
+	// MaxConnsPerIP limits the connections from one IPv4 address or IPv6 /64 network. Behind a trusted
+	// proxy, it limits each client's concurrent requests instead. Default: 200.
 	MaxConnsPerIP int `toml:"max_conns_per_ip"`
 
-	// Origins are the websites whose pages may call the API ("https://app.example.com");
-	// "*" allows all. None by default. No cookie works by itself, so a page of another
-	// website can do no more than anybody without a token. The setting also applies to
-	// WebSockets, so it is not a key of this section.
+	// Origins lists the origins allowed by CORS, such as "https://app.example.com", or "*" for all.
+	// Cookies alone never authenticate a request, so another site gains no access without a token. The
+	// setting is shared with WebSockets, so it is configured outside this section. Default: none.
 	Origins []string `toml:"-"`
-	// Proxies are trusted to tell the address of a client, which is then used for
-	// MaxConnsPerIP. Like Origins, the setting also applies to WebSockets.
+	// Proxies lists the proxies that are trusted to report a client's IP address. Like Origins, it is
+	// shared with WebSockets.
 	Proxies ratelimit.Proxies `toml:"-"`
 }
 
-// DefaultConfig returns the defaults.
+// DefaultConfig returns the default configuration.
 func DefaultConfig() Config {
 	return Config{
 		MaxHeaderBytes: 8 << 10,
@@ -66,16 +62,16 @@ func DefaultConfig() Config {
 	}
 }
 
-// The bounds of every Config. A timeout of zero would mean no timeout.
+// Limits enforced by Config.Validate.
 const (
-	minHeaderBytes = 1 << 10 // An EdDSA token has 300 bytes.
+	minHeaderBytes = 1 << 10 // An EdDSA token is about 300 bytes.
 	maxHeaderBytes = 64 << 10
 	maxConns       = 1 << 20
 	maxTimeout     = 10 * time.Minute
 	maxOrigins     = 1000
 )
 
-// Validate reports everything that is wrong with c. Each line begins with a key.
+// Validate returns all configuration errors, one per line. Each line starts with the name of the setting.
 func (c Config) Validate() error {
 	var errs []error
 	number := func(key string, v, floor, ceiling int) {
@@ -85,7 +81,7 @@ func (c Config) Validate() error {
 	}
 	timeout := func(key string, v time.Duration) {
 		if v <= 0 || v > maxTimeout {
-			errs = append(errs, fmt.Errorf("%s is %v; it must be more than 0 and at most %v", key, v, maxTimeout))
+			errs = append(errs, fmt.Errorf("%s is %v; it must be greater than 0 and at most %v", key, v, maxTimeout))
 		}
 	}
 	number("max_header_bytes", c.MaxHeaderBytes, minHeaderBytes, maxHeaderBytes)
@@ -105,7 +101,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// ValidOrigin reports whether o is what browsers send as an Origin, or "*".
+// ValidOrigin reports whether o is "*" or has the form scheme://host[:port].
 func ValidOrigin(o string) bool {
 	if o == anyOrigin {
 		return true

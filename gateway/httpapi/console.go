@@ -13,31 +13,30 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
-
-	"kith/actors/entity"
 )
 
-// An operator gets a link at their socket. The page that it opens trades it for a session, which has two
-// halves. One is a cookie, which no script can read. But browsers send cookies to every port of a host, also
-// to the server of another user of the machine. So the page keeps the other half, and sends it in a header.
+// To sign in to the console, an operator requests a link over the operator socket. The page exchanges the
+// link for a session that consists of two secrets. The first is an HttpOnly cookie. Browsers send cookies
+// to every port of a host, including other local users' servers, so the page also stores a second secret
+// and sends it in a header.
 
 const (
-	// ConsolePath is where the console is, at the internal address.
+	// ConsolePath is the console's path on the internal listener.
 	ConsolePath = "/console/"
 	sessionPath = ConsolePath + "session"
-	// consoleHeader has the key of a link, or the page's half of a session.
+	// consoleHeader carries a sign-in link's key, or the session secret stored by the page.
 	consoleHeader = "Kith-Console"
 
-	// linkTTL is long enough to open a tunnel, and sessionTTL is a working day.
+	// linkTTL leaves time to open an SSH tunnel. sessionTTL covers a workday.
 	linkTTL, sessionTTL = 5 * time.Minute, 12 * time.Hour
-	// maxConsoleSessions bounds links and sessions together. The oldest one ends first.
+	// maxConsoleSessions limits the total number of links and sessions. The oldest is evicted first.
 	maxConsoleSessions = 64
 )
 
-// A Console is the page for operators.
+// A Console configures the operator's web console.
 type Console struct {
-	Files    fs.FS                     // nil: there is none
-	Handlers map[string]ConsoleHandler // by their path below /admin/
+	Files    fs.FS                     // nil disables the console
+	Handlers map[string]ConsoleHandler // keyed by path relative to /admin/
 	Now      func() time.Time
 }
 
@@ -45,12 +44,12 @@ type Console struct {
 // operator socket.
 type ConsoleHandler func(operator string, body []byte) (any, error)
 
-// JSONHandler returns a ConsoleHandler whose body is a Req in JSON.
+// JSONHandler returns a ConsoleHandler that decodes a JSON body into Req and calls answer.
 func JSONHandler[Req, Resp any](answer func(operator string, req Req) (Resp, error)) ConsoleHandler {
 	return func(operator string, body []byte) (any, error) {
 		var req Req
 		if decodeStrictly(body, &req) != nil {
-			return nil, entity.Errorf(entity.Invalid, "the body must be like %s", strings.TrimSpace(string(page(new(Req)))))
+			return nil, errInvalidAdminBody.With(strings.TrimSpace(string(page(new(Req)))))
 		}
 		return answer(operator, req)
 	}
@@ -58,8 +57,8 @@ func JSONHandler[Req, Resp any](answer func(operator string, req Req) (Resp, err
 
 // A ConsoleRequest is the body of POST /admin/console.
 type ConsoleRequest struct {
-	Sudo    string `json:"sudo"`     // who has become root, by their own account
-	SignOut bool   `json:"sign_out"` // end all links and sessions instead
+	Sudo    string `json:"sudo"`     // the user who ran sudo, as reported by the client
+	SignOut bool   `json:"sign_out"` // revoke all links and sessions instead of issuing a link
 }
 
 // A ConsoleLink is the response of POST /admin/console.
@@ -68,7 +67,7 @@ type ConsoleLink struct {
 	Until time.Time `json:"until,omitzero"`
 }
 
-// Sudo returns how an operator is recorded who may have become root.
+// Sudo formats an operator's name for the audit log. before is the user who ran sudo, if any.
 func Sudo(operator, before string) string {
 	if before == "" {
 		return operator
@@ -96,15 +95,15 @@ func (i *InternalServer) addConsole() error {
 // consoleSession is a console sign-in link and, once the link is redeemed, its session.
 type consoleSession struct {
 	operator          string
-	key, cookie, half string // the last two are empty until the link is used
+	key, cookie, half string // cookie and half are empty until the link is redeemed
 	until             time.Time
 }
 
-// consoleSessions stores console sessions in memory, so a restart ends them.
+// consoleSessions stores console sessions in memory, so they do not survive a restart.
 type consoleSessions struct {
 	now func() time.Time
 
-	mu  sync.Mutex // guards all, and what it points to
+	mu  sync.Mutex // guards the slice below and its elements
 	all []*consoleSession
 }
 
@@ -120,7 +119,7 @@ func (ps *consoleSessions) issue(operator string, req ConsoleRequest) (ConsoleLi
 	return ConsoleLink{ConsolePath + "#key=" + p.key, p.until.UTC()}, nil
 }
 
-// serve begins a session with POST, and ends it with DELETE.
+// serve handles sign-in (POST) and sign-out (DELETE).
 func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -136,25 +135,25 @@ func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 		setConsoleCookie(ctx, "", -time.Second)
 		sendJSON(ctx, page(struct{}{}))
 	default:
-		p := unsupported(fasthttp.StatusMethodNotAllowed, "only POST and DELETE are allowed here")
+		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("POST and DELETE"))
 		p.allow = "POST, DELETE"
 		p.write(ctx)
 	}
 }
 
-// redeem uses a link. One that comes twice or from elsewhere was seen by somebody else, so it ends, with
-// its session. ps.mu is held.
+// redeem exchanges a link for a session. A link that is reused or sent from another machine is assumed to
+// have leaked, and is revoked along with its session. The caller holds mu.
 func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
 	p := ps.find(func(p *consoleSession) bool { return same(p.key, ctx.Request.Header.Peek(consoleHeader)) })
 	switch {
 	case p == nil:
-		return refuse(entity.Unauthorized, "this link is not valid any more")
+		return refusal(errConsoleLinkExpired)
 	case !isLocal(ctx):
 		p.until = time.Time{}
-		return refuse(entity.Denied, "a link works only on the server's machine, or through an SSH tunnel to it")
+		return refusal(errConsoleLinkNotLocal)
 	case p.cookie != "":
 		p.until = time.Time{}
-		return refuse(entity.Unauthorized, "this link was used before; whoever used it is signed out now")
+		return refusal(errConsoleLinkReused)
 	}
 	p.cookie, p.half, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
 	setConsoleCookie(ctx, p.cookie, sessionTTL)
@@ -162,14 +161,14 @@ func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
 	return nil
 }
 
-// operator returns the operator whose session a request has.
+// operator authenticates a console request and returns the operator's name.
 func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *problem) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p := ps.session(ctx); p != nil && isLocal(ctx) {
 		return p.operator, nil
 	}
-	return "", refuse(entity.Unauthorized, "you are not signed in; a session ends after %.0f hours, and when the server restarts", sessionTTL.Hours())
+	return "", refusal(errConsoleSessionRequired.With(sessionTTL.Hours()))
 }
 
 func (ps *consoleSessions) session(ctx *fasthttp.RequestCtx) *consoleSession {
@@ -190,13 +189,14 @@ func same(secret string, sent []byte) bool {
 	return secret != "" && subtle.ConstantTimeCompare([]byte(secret), sent) == 1
 }
 
-// isLocal reports whether a request was made on this machine, and not passed on by a proxy.
+// isLocal reports whether a request came directly from this machine, without a proxy.
 func isLocal(ctx *fasthttp.RequestCtx) bool {
 	passedOn := slices.ContainsFunc([]string{"Forwarded", "X-Forwarded-For", "X-Real-Ip"}, func(name string) bool { return len(ctx.Request.Header.Peek(name)) > 0 })
 	return !passedOn && (ctx.RemoteIP().IsLoopback() || ctx.RemoteIP().Equal(ctx.LocalIP()))
 }
 
-// consoleCookie returns a name that depends on the port, so that tunnels to several servers can be open.
+// consoleCookie returns the session cookie's name. It depends on the host and port, so that tunnels to
+// different servers do not overwrite each other's cookies.
 func consoleCookie(ctx *fasthttp.RequestCtx) string {
 	return fmt.Sprintf("kith_console_%.4x", sha256.Sum256(ctx.Host()))
 }

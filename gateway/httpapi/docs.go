@@ -6,12 +6,12 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// Docs returns a function that makes the file of the documentation at a path, or nil if there is
-// none. The file's name tells its type. Only a fixed set of paths may have files, because a Server keeps
-// each one that it has made.
+// Docs looks up the documentation file at path. The extension of name determines the content type. body
+// renders the file, and is nil if no such file exists. The set of valid paths must be fixed, because the
+// Server caches rendered files forever.
 type Docs func(path string) (name string, body func() []byte)
 
-// docsRoute returns the route of a file of the documentation, or nil.
+// docsRoute returns the route for the documentation file at path, or nil.
 func (s *Server) docsRoute(path string) *route {
 	if s.docs == nil {
 		return nil

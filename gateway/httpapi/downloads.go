@@ -19,39 +19,39 @@ import (
 
 const (
 	filesPath = methodPath + "files/"
-	// fileRules is the method whose rules apply to downloads.
+	// fileRules is the method whose scopes and requirements apply to downloads.
 	fileRules = "Files.Link"
-	// filePolicy keeps a file from doing anything as a page of this origin, whatever a browser takes it for.
+	// filePolicy is the Content-Security-Policy for downloads. It sandboxes a file in case the browser
+	// renders it as a page.
 	filePolicy = "sandbox; default-src 'none'; media-src 'self'; img-src 'self'"
 )
 
-// addDownloads adds the route of all files.
 func (s *Server) addDownloads() {
 	r := s.addRoute(filesPath, "file", s.withFileLink(s.withAuth(s.withRateLimit(s.withRegistration(s.serveDownload)))), fasthttp.MethodGet, fasthttp.MethodHead)
 	r.method, r.below = s.rulesAt(filesPath, fileRules), true
 }
 
-// filePlace returns the file that the address of a request names.
+// filePlace parses the requested file's location from the URL.
 func (x *exchange) filePlace() (*pb.FilePlace, *problem) {
 	query := x.ctx.QueryArgs()
 	place := &pb.FilePlace{Ref: x.lastSegment(), UserId: string(query.Peek("user_id"))}
 	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq} {
 		var err error
 		if *to, err = strconv.ParseUint(string(query.Peek(name)), 10, 64); err != nil && query.Has(name) {
-			return nil, refuse(entity.Invalid, "%s must be a number", name)
+			return nil, refusal(entity.ErrFieldInvalid.With(name, "must be a number"))
 		}
 	}
 	if place.UserId != "" && !entity.ValidUserID(place.UserId) {
-		return nil, refuse(entity.Invalid, "%s", entity.UserIDRule)
+		return nil, refusal(entity.ErrInvalidUserID.With("user_id"))
 	}
 	return place, nil
 }
 
-// serveDownload answers with a file, or a range of it.
+// serveDownload serves a file or a byte range of it.
 func (s *Server) serveDownload(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Original, "medium": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok {
-		return refuse(entity.Invalid, "size must be small or medium")
+		return refusal(entity.ErrFieldInvalid.With("size", "must be small or medium"))
 	}
 	f, err := s.files.Find(x.caller, x.place, size)
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Server) serveDownload(x *exchange) *problem {
 	return s.sendFile(x, f, size)
 }
 
-// sendFile responds with a file that the caller may fetch.
+// sendFile writes f to the response. Access must already have been checked.
 func (s *Server) sendFile(x *exchange, f *files.File, size files.Size) *problem {
 	from, length, p := x.byteRange(f.Bytes)
 	if p != nil {
@@ -83,7 +83,8 @@ func (s *Server) sendFile(x *exchange, f *files.File, size files.Size) *problem 
 	return nil
 }
 
-// byteRange returns the part of a file that a request wants. Several ranges get the whole file.
+// byteRange parses the Range header. It returns the whole file if the header is absent or lists multiple
+// ranges.
 func (x *exchange) byteRange(bytesInAll int64) (from, length int64, p *problem) {
 	field := x.ctx.Request.Header.Peek(fasthttp.HeaderRange)
 	if !bytes.HasPrefix(field, []byte("bytes=")) || bytes.ContainsRune(field, ',') {
@@ -92,14 +93,14 @@ func (x *exchange) byteRange(bytesInAll int64) (from, length int64, p *problem) 
 	first, last, err := fasthttp.ParseByteRange(field, int(bytesInAll))
 	if err != nil || first > last {
 		x.ctx.Response.Header.Set(fasthttp.HeaderContentRange, fmt.Sprintf("bytes */%d", bytesInAll))
-		return 0, 0, newProblem(fasthttp.StatusRequestedRangeNotSatisfiable, entity.Invalid.String(), "this range is not within the file")
+		return 0, 0, newProblem(fasthttp.StatusRequestedRangeNotSatisfiable, errRangeNotSatisfiable)
 	}
 	x.ctx.SetStatusCode(fasthttp.StatusPartialContent)
 	return int64(first), int64(last - first + 1), nil
 }
 
-// setFileHeaders says what a file is. Browsers show only images, sounds and videos, and store none: a cached
-// file would outlast its message.
+// setFileHeaders sets the response headers for a download. Only images, audio and video are displayed
+// inline. Caching stays disabled, because a cached file would outlive its deleted message.
 func (x *exchange) setFileHeaders(f *files.File, size files.Size) {
 	h := &x.ctx.Response.Header
 	disposition, name := "inline", map[string]string{}
@@ -112,15 +113,15 @@ func (x *exchange) setFileHeaders(f *files.File, size files.Size) {
 	h.SetContentType(f.Mime)
 	h.Set(fasthttp.HeaderContentDisposition, mime.FormatMediaType(disposition, name))
 	h.Set(fasthttp.HeaderAcceptRanges, "bytes")
-	h.Set(fasthttp.HeaderETag, x.fileETag(size)) // A file never changes. Browsers resume only with this.
+	h.Set(fasthttp.HeaderETag, x.fileETag(size)) // Browsers need an ETag to resume a download.
 	h.Set(fasthttp.HeaderContentSecurityPolicy, filePolicy)
 	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
 }
 
 func (x *exchange) fileETag(size files.Size) string { return fmt.Sprintf(`"%s-%d"`, x.place.Ref, size) }
 
-// stillAllowed returns a function that fails once the caller's device was signed out, or their key revoked.
-// It may be called after the handler has returned.
+// stillAllowed returns a check that fails once the caller's device is signed out or their key is revoked.
+// The check may be called after the handler has returned.
 func (s *Server) stillAllowed(x *exchange) func() error {
 	signOuts, again := s.signOuts(x.caller), &exchange{route: x.route, caller: x.caller, lease: x.lease}
 	return func() error {
@@ -147,16 +148,17 @@ type downloadBody struct {
 
 // WriteTo implements io.WriterTo, which fasthttp prefers.
 func (b *downloadBody) WriteTo(w io.Writer) (int64, error) {
-	b.conn.markBusy() // The handler has returned already.
+	b.conn.markBusy() // The connection was marked idle when the handler returned.
 	b.to = w
-	defer context.AfterFunc(b.Context(), func() { _ = b.conn.SetWriteDeadline(time.Now()) })() // If that fails, so does Write.
+	defer context.AfterFunc(b.Context(), func() { _ = b.conn.SetWriteDeadline(time.Now()) })() // If this fails, Write fails too.
 	return b.Download.WriteTo(b)
 }
 
-// Write passes one buffer on. A player that has stopped reading loses its connection, and asks for a
-// range when it goes on.
+// Write writes one buffer with a deadline. A media player that stops reading is disconnected, and resumes
+// with a range request.
 func (b *downloadBody) Write(buffer []byte) (int, error) {
-	if err := errors.Join(b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)), b.Context().Err()); err != nil { // In this order.
+	// Check the context last, because the new deadline may overwrite one set by cancellation.
+	if err := errors.Join(b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)), b.Context().Err()); err != nil {
 		return 0, err
 	}
 	return b.to.Write(buffer)

@@ -15,25 +15,24 @@ import (
 	"kith/internal/service/publicpages"
 )
 
-// An exchange is one request and its response on their way through the middleware.
+// An exchange holds the state of one request as it passes through the middleware.
 type exchange struct {
 	ctx     *fasthttp.RequestCtx
-	route   *route          // Server.notFound until dispatch has found it
-	began   time.Time       // when the request was complete
+	route   *route          // Server.notFound until set by dispatch
+	began   time.Time       // when the request was fully received
 	caller  entity.Caller   // set by withAuth
-	lease   auth.Lease      // of the caller's token
-	body    []byte          // set by withBody; reused for other requests, so do not keep it
-	allowed func() *problem // checks a server key again; nil: there is none
-	scopes  []pb.Op_Scope   // of a server key
-	begun   bool            // its command may have taken effect
+	lease   auth.Lease      // set by withAuth
+	body    []byte          // set by withBody; pooled, so it must not be retained
+	allowed func() *problem // revalidates the server key; nil for user tokens
+	scopes  []pb.Op_Scope   // the server key's scopes
+	begun   bool            // a command was submitted and may have taken effect
 	place   *pb.FilePlace   // set by withFileLink
-	byLink  bool            // whoever asks has only a link that the caller has made
+	byLink  bool            // the request uses a file link, and caller is the link's creator
 }
 
-// header returns a header field of the request.
 func (x *exchange) header(name string) string { return string(x.ctx.Request.Header.Peek(name)) }
 
-// lastSegment returns the last part of the request's path.
+// lastSegment returns the last segment of the request path.
 func (x *exchange) lastSegment() string {
 	path := string(x.ctx.URI().PathOriginal())
 	return path[strings.LastIndexByte(path, '/')+1:]
@@ -42,15 +41,15 @@ func (x *exchange) lastSegment() string {
 // internalError returns the problem for a request that failed because of a bug.
 func (x *exchange) internalError() *problem {
 	if x.begun {
-		return refuse(entity.Unknown, "something went wrong on the server, and the request may have taken effect; try again with the same request_id")
+		return refusal(errCommandInterrupted)
 	}
-	return refuse(entity.Internal, "something went wrong on the server")
+	return refusal(entity.ErrInternal)
 }
 
-// handlerFunc handles an exchange. It returns a problem to refuse the request.
+// handlerFunc handles an exchange. It returns a problem to reject the request.
 type handlerFunc func(*exchange) *problem
 
-// withMetrics counts every request and measures its time.
+// withMetrics records each request's status and latency.
 func (s *Server) withMetrics(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		x.began = time.Now()
@@ -60,7 +59,7 @@ func (s *Server) withMetrics(next handlerFunc) handlerFunc {
 	}
 }
 
-// withProblems writes the problem response, if there is a problem.
+// withProblems writes and logs any problem that next returns.
 func (s *Server) withProblems(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		if p := next(x); p != nil {
@@ -74,8 +73,7 @@ func (s *Server) withProblems(next handlerFunc) handlerFunc {
 	}
 }
 
-// withRecovery turns a panic into a problem response. Otherwise the panic would end the
-// process.
+// withRecovery converts a panic to an error response, so that it does not crash the process.
 func (s *Server) withRecovery(next handlerFunc) handlerFunc {
 	return func(x *exchange) (p *problem) {
 		defer func() {
@@ -88,7 +86,7 @@ func (s *Server) withRecovery(next handlerFunc) handlerFunc {
 	}
 }
 
-// withHeaders sets the header fields that all responses have.
+// withHeaders sets the headers common to all responses.
 func (s *Server) withHeaders(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		setSecurityHeaders(x.ctx)
@@ -96,19 +94,18 @@ func (s *Server) withHeaders(next handlerFunc) handlerFunc {
 	}
 }
 
-// setSecurityHeaders prevents browsers from guessing the type of a response, and caches from storing
-// it.
+// setSecurityHeaders disables MIME sniffing and caching.
 func setSecurityHeaders(ctx *fasthttp.RequestCtx) {
 	ctx.Response.Header.Set(fasthttp.HeaderXContentTypeOptions, "nosniff")
 	ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 }
 
-// withFramingCheck refuses requests that a proxy may have read differently, and closes their
-// connections: the following data may be a part of the same attack.
+// withFramingCheck prevents request smuggling by rejecting requests that a proxy might parse differently.
+// It also closes the connection, because any remaining data cannot be trusted.
 func (s *Server) withFramingCheck(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		if fault := framingFault(x.ctx); fault != "" {
-			p := refuse(entity.Invalid, "%s", fault)
+			p := refusal(errAmbiguousHTTPFraming.With(fault))
 			p.hangUp = true
 			return p
 		}
@@ -119,19 +116,19 @@ func (s *Server) withFramingCheck(next handlerFunc) handlerFunc {
 // anyOrigin in Config.Origins allows every origin.
 const anyOrigin = "*"
 
-// corsMaxAge is how long a browser may cache the response to OPTIONS, in seconds. 600: a
-// change of the configuration takes effect within ten minutes.
+// corsMaxAge is how long browsers may cache a preflight response, in seconds. It is short so that
+// configuration changes take effect quickly.
 const corsMaxAge = "600"
 
-// withCORS lets pages from the configured origins call the API and read the responses
-// (CORS). OPTIONS itself is answered by dispatch.
+// withCORS sets the CORS headers for allowed origins. dispatch completes the response to preflight
+// requests.
 func (s *Server) withCORS(next handlerFunc) handlerFunc {
 	if len(s.cfg.Origins) == 0 {
 		return next
 	}
 	return func(x *exchange) *problem {
 		h := &x.ctx.Response.Header
-		h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin) // Also if this origin is not allowed.
+		h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin) // Required even if this origin is not allowed.
 		origin := x.header(fasthttp.HeaderOrigin)
 		if origin == "" || !slices.Contains(s.cfg.Origins, anyOrigin) && !slices.Contains(s.cfg.Origins, origin) {
 			return next(x)
@@ -149,9 +146,8 @@ func (s *Server) withCORS(next handlerFunc) handlerFunc {
 	}
 }
 
-// dispatch finds the route of a request. It compares the path exactly as it was sent,
-// without decoding or normalizing it. So no unusual spelling of a path can bypass the
-// rules of a proxy.
+// dispatch routes a request. It matches the raw path without decoding or normalizing it, so that an
+// alternative encoding cannot bypass a proxy's path rules.
 func (s *Server) dispatch(x *exchange) *problem {
 	path := string(x.ctx.URI().PathOriginal())
 	r := s.routes[path]
@@ -168,7 +164,7 @@ func (s *Server) dispatch(x *exchange) *problem {
 		r = s.docsRoute(path)
 	}
 	if r == nil {
-		return refuse(entity.Unsupported, "there is nothing at this path; GET /v1/ lists the methods")
+		return refusal(errPathNotFound)
 	}
 	x.route = r
 	method := string(x.ctx.Method())
@@ -183,12 +179,12 @@ func (s *Server) dispatch(x *exchange) *problem {
 		x.ctx.SetStatusCode(fasthttp.StatusNoContent)
 		return nil
 	}
-	p := unsupported(fasthttp.StatusMethodNotAllowed, "only %s is allowed here", r.allow())
+	p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(r.allow()))
 	p.allow = r.allow()
 	return p
 }
 
-// parentRoute returns the route that serves all paths in the folder of this one, or nil.
+// parentRoute returns the prefix route for path's parent directory, or nil.
 func (s *Server) parentRoute(path string) *route {
 	if r := s.routes[path[:strings.LastIndexByte(path, '/')+1]]; r != nil && r.below {
 		return r
@@ -196,7 +192,7 @@ func (s *Server) parentRoute(path string) *route {
 	return nil
 }
 
-// allow returns the header field Allow of a route.
+// allow returns the value of the route's Allow header.
 func (r *route) allow() string {
 	return strings.Join(append(slices.Clone(r.verbs), fasthttp.MethodOptions), ", ")
 }

@@ -15,58 +15,61 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// An Exporter writes the copy of everything that the server stores about somebody, as a ZIP file.
-// It calls allowed again and again, and ends when that returns an error.
+// An Exporter writes all data stored about a user as a ZIP file. Export calls allowed periodically, and
+// stops if it returns an error.
 type Exporter interface {
 	Export(to io.Writer, who entity.Caller, language string, allowed func() error) error
-	// Permit tells the person's devices about a download, or returns why they may not have one.
+	// Permit returns an error if the user may not download an export. Otherwise it notifies the user's
+	// devices of the download.
 	Permit(who entity.Caller) error
 }
 
 const (
-	// exportPath is where people download the copy that Accounts.Export has prepared.
+	// exportPath is the download path for exports requested with Accounts.Export.
 	exportPath = methodPath + "export"
 
-	// exportRules is the method whose rules apply to downloads.
+	// exportRules is the method whose requirements apply to export downloads.
 	exportRules = "Accounts.Export"
 
-	// maxExports bounds the downloads at the same time. 4: each needs some megabytes, and half a
-	// core while the client is quick. Each tenant can always have one.
+	// maxExports limits concurrent export downloads, each of which uses several megabytes and up to half a
+	// core. Every tenant is allowed one download regardless of this limit.
 	maxExports = 4
 
-	// exportCooldown is how long after a download its person gets another one only while half of the places
-	// are free. 1 h: so a few people who stall and begin again cannot keep all others out.
+	// exportCooldown is the period after a download in which the same user can start another only if most
+	// slots are free. It prevents a few users from occupying all slots by stalling and restarting.
 	exportCooldown = time.Hour
 
-	// minExportRate and exportGrace bound the time that a download takes, in bytes per second. 16 KiB
-	// and 30 s: a slower client would keep others from downloading for hours.
+	// minExportRate is the minimum download speed in bytes per second, enforced after exportGrace. A
+	// slower client could hold a slot for hours.
 	minExportRate = 16 << 10
 	exportGrace   = 30 * time.Second
 
-	// minContendedRate takes the place of minExportRate when somebody finds no room who has not downloaded lately.
-	// 256 KiB: a mobile network has more, and whoever stalls chooses how large their copy is.
+	// minContendedRate is the speed in bytes per second below which a download can be preempted when all
+	// slots are taken. Mobile networks exceed it. minExportRate alone is not enough, because an attacker
+	// controls the size of their own export.
 	minContendedRate = 256 << 10
 )
 
-// exports are the downloads in progress: one for each person.
+// exports tracks the export downloads in progress, at most one per user.
 type exports struct {
 	mu    sync.Mutex // guards the fields below
 	who   map[ratelimit.User]*exportSlot
-	ended map[ratelimit.User]time.Time // the downloads of the last exportCooldown
+	ended map[ratelimit.User]time.Time // end times of the downloads within the last exportCooldown
 }
 
 // exportSlot is the concurrency slot of one export download.
 type exportSlot struct {
 	began time.Time
 	bytes atomic.Int64
-	stop  func() // ends the download
+	stop  func() // aborts the download
 
-	// exports.mu guards these.
-	replaces *exportSlot // a slow download that is not stopped yet
-	replaced bool        // another download has the place
+	// Guarded by exports.mu.
+	replaces *exportSlot // the slow download that this one is about to preempt
+	replaced bool        // whether another download has claimed this slot
 }
 
-// begin gives somebody a place, which may be that of a slow download: see makeRoom.
+// begin reserves a download slot for a user. It may claim the slot of a slow download, which makeRoom then
+// aborts.
 func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -78,12 +81,12 @@ func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	}
 	switch taken, slow := e.occupancy(who.Tenant, mine.began); {
 	case e.who[who] != nil:
-		return refuse(entity.Conflict, "a copy is being downloaded already; wait until that has ended")
+		return refusal(errExportDownloadInProgress)
 	case taken < most || !e.has(who.Tenant):
 	case slow != nil && !again:
 		mine.replaces, slow.replaced = slow, true
 	default:
-		p := refuse(entity.Overloaded, "other people are downloading theirs; try again in some minutes")
+		p := refusal(errTooManyExportDownloads)
 		p.retryAfter = time.Minute
 		return p
 	}
@@ -94,7 +97,7 @@ func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	return nil
 }
 
-// makeRoom ends the download whose place another one has got, if there is one.
+// makeRoom aborts the download that mine preempts, if any.
 func (e *exports) makeRoom(mine *exportSlot) {
 	e.mu.Lock()
 	slow := mine.replaces
@@ -105,8 +108,8 @@ func (e *exports) makeRoom(mine *exportSlot) {
 	}
 }
 
-// occupancy counts the places that are taken, and returns the tenant's download that is furthest behind
-// minContendedRate, or nil. e.mu is held.
+// occupancy returns the number of slots in use, and the tenant's download that lags furthest behind
+// minContendedRate, if any. The caller holds mu.
 func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *exportSlot) {
 	for who, p := range e.who {
 		if p.replaced {
@@ -119,12 +122,12 @@ func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *ex
 	return taken, slow
 }
 
-// due returns by when a download has to be further than some bytes, at a rate in bytes per second.
+// due returns the deadline for transferring bytes at rate bytes per second, including exportGrace.
 func due(began time.Time, bytes, rate int64) time.Time {
 	return began.Add(exportGrace + time.Duration(bytes/rate)*time.Second)
 }
 
-// has reports whether somebody of a tenant is downloading. e.mu is held.
+// has reports whether the tenant has a download in progress. The caller holds mu.
 func (e *exports) has(t entity.Tenant) bool {
 	for who := range e.who {
 		if who.Tenant == t {
@@ -134,7 +137,7 @@ func (e *exports) has(t entity.Tenant) bool {
 	return false
 }
 
-// end frees the place of a download that has ended at a time; zero: it was refused.
+// end releases a user's slot. at is the time the download ended, or zero if it never started.
 func (e *exports) end(who ratelimit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -146,7 +149,6 @@ func (e *exports) end(who ratelimit.User, at time.Time) {
 	}
 }
 
-// addExport adds the route of downloads.
 func (s *Server) addExport(exporter Exporter) {
 	r := s.addRoute(exportPath, "export", s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(func(x *exchange) *problem {
 		return s.export(x, exporter)
@@ -154,15 +156,14 @@ func (s *Server) addExport(exporter Exporter) {
 	r.method = s.rulesAt(exportPath, exportRules)
 }
 
-// export answers with a stream. The file is written by another goroutine, which ends with the
-// response.
+// export streams the caller's data export.
 func (s *Server) export(x *exchange, exporter Exporter) *problem {
 	if x.caller.Key() != "" {
-		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
+		return refusal(errExportDownloadDenied)
 	}
 	user := ratelimit.UserOf(x.caller)
 	c := x.ctx.Conn()
-	mine := &exportSlot{began: time.Now(), stop: func() { _ = c.Close() }} // It may be closed already.
+	mine := &exportSlot{began: time.Now(), stop: func() { _ = c.Close() }} // The connection may already be closed.
 	if p := s.exports.begin(user, mine); p != nil {
 		return p
 	}
@@ -170,7 +171,7 @@ func (s *Server) export(x *exchange, exporter Exporter) *problem {
 		s.exports.end(user, time.Time{})
 		return refusal(entity.Public(err))
 	}
-	s.exports.makeRoom(mine) // Only now, so that nobody stops others without having a copy.
+	s.exports.makeRoom(mine) // Preempt only after Permit, so that a rejected request cannot abort a download.
 	allowed := s.stillAllowed(x)
 	language := languageOf(x.header(fasthttp.HeaderAcceptLanguage))
 	stream(x.ctx, func(to io.Writer) error {
@@ -188,19 +189,18 @@ func languageOf(accept string) string {
 	return strings.ToLower(strings.TrimSpace(first))
 }
 
-// stream answers with a ZIP file that write writes, in another goroutine. If write fails, the
-// connection is closed before the end of the response, so that no client takes the file for whole.
-// sent counts its bytes.
+// stream responds with a ZIP file that write produces in a new goroutine, and adds the bytes transferred
+// to sent. If write fails, the connection is aborted so that the client can detect the truncation.
 func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, sent *atomic.Int64, panicked func(string, any)) {
 	r, w := io.Pipe()
-	go func() { // It ends when the response has ended, because then r is closed.
+	go func() { // Exits at the latest when the response ends and r is closed.
 		err := error(nil)
 		defer func() {
 			if p := recover(); p != nil {
 				panicked("export", p)
-				err = fmt.Errorf("a panic: %T", p)
+				err = fmt.Errorf("panic: %T", p)
 			}
-			_ = w.CloseWithError(err) // It never fails.
+			_ = w.CloseWithError(err) // Closing a pipe never fails.
 		}()
 		err = write(w)
 	}()
@@ -220,7 +220,7 @@ type exportBody struct {
 // Read implements io.Reader.
 func (b *exportBody) Read(to []byte) (int, error) {
 	if b.bytes.Load() == 0 {
-		b.conn.markBusy() // The handler has returned already.
+		b.conn.markBusy() // The connection was marked idle when the handler returned.
 	}
 	if err := b.conn.SetWriteDeadline(due(b.began, b.bytes.Load(), minExportRate)); err != nil {
 		return 0, err

@@ -99,7 +99,7 @@ func TestExport_LimitsConcurrency(t *testing.T) {
 func TestExport_NeedsPermission(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
-	fx.copies.permit = func() error { return entity.Errorf(entity.Conflict, "not yet") }
+	fx.copies.permit = func() error { return &entity.Error{Code: entity.Conflict, Msg: "not yet"} }
 	for range 2 { // The first one has ended.
 		resp := fx.export(t, "ann")
 		if body, err := io.ReadAll(resp.Body); resp.StatusCode != http.StatusConflict || err != nil {
@@ -118,7 +118,7 @@ func TestExport_EndsOnSignOut(t *testing.T) {
 			t.Errorf("before: %v", err)
 		}
 		fx.signOuts.Add(1)
-		out.refuse.Store(entity.Errorf(entity.Unauthorized, "this device was signed out"))
+		out.refuse.Store(&entity.Error{Code: entity.Unauthorized, Msg: "this device was signed out"})
 		if allowed() == nil {
 			t.Error("the device is signed out, and goes on")
 		}
@@ -188,7 +188,7 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 	}
 	fx.server.exports.mu.Unlock()
 
-	fx.copies.permit = func() error { return entity.Errorf(entity.NotFound, "there is no copy") }
+	fx.copies.permit = func() error { return &entity.Error{Code: entity.NotFound, Msg: "there is no copy"} }
 	for range maxExports + 1 {
 		if got := fx.export(t, "fay").StatusCode; got != http.StatusNotFound {
 			t.Fatalf("somebody without a copy gets %d", got)

@@ -36,8 +36,7 @@ const (
 	singleFields
 )
 
-// header has the value of each field in singletonHeaders, including the space around it. Nil means
-// that the field is missing.
+// header holds the untrimmed value of each of the singletonHeaders, or nil if that header is absent.
 type header [singleFields][]byte
 
 func (h *header) has(field int) bool    { return h[field] != nil }
@@ -48,19 +47,18 @@ var (
 	chunked = []byte("chunked")
 )
 
-// framingFault returns why a request is invalid or could mean something else to a proxy.
-// It returns an empty string if the request is fine.
+// framingFault returns the reason why a request is malformed or might be parsed differently by a proxy. It
+// returns "" for a valid request.
 func framingFault(ctx *fasthttp.RequestCtx) string {
 	if ctx.Conn().(*conn).inspector.bare {
-		return "the first line does not end with a carriage return and a line feed"
+		return "the request line must end with CRLF"
 	}
 	h := &ctx.Request.Header
 	return headerFault(h.Protocol(), h.RawHeaders())
 }
 
-// headerFault checks the raw header without the first line. The fields that fasthttp has
-// parsed are not enough: it normalizes them, and drops a Content-Length if there is a
-// Transfer-Encoding.
+// headerFault validates the raw headers. It cannot use fasthttp's parsed headers, because fasthttp
+// normalizes them and drops Content-Length when Transfer-Encoding is present.
 func headerFault(protocol, raw []byte) string {
 	http10 := string(protocol) == "HTTP/1.0"
 	if !http10 && string(protocol) != "HTTP/1.1" {
@@ -70,7 +68,7 @@ func headerFault(protocol, raw []byte) string {
 	for len(raw) > 0 {
 		line, rest, ended := bytes.Cut(raw, crlf)
 		if !ended {
-			return "a header line does not end with a carriage return and a line feed"
+			return "header lines must end with CRLF"
 		}
 		if raw = rest; len(line) == 0 {
 			break
@@ -79,18 +77,18 @@ func headerFault(protocol, raw []byte) string {
 			return fault
 		}
 	}
-	hostless := http10 && !h.has(fieldHost) // Health checks of load balancers do this.
+	hostless := http10 && !h.has(fieldHost) // Load balancer health checks may omit Host.
 	switch {
 	case !hostless && !wire.ValidHost(string(h.text(fieldHost))):
-		return "there must be exactly one Host field, with a valid host name or address"
+		return "there must be exactly one Host header, with a valid host name or address"
 	case h.has(fieldContentLength) && !digits(h.text(fieldContentLength)):
 		return "Content-Length must be a number"
 	case !h.has(fieldTransferEncoding):
 		return ""
 	case h.has(fieldContentLength):
-		return "there must not be both a Content-Length and a Transfer-Encoding"
+		return "Content-Length and Transfer-Encoding must not be used together"
 	case http10:
-		return "HTTP/1.0 has no Transfer-Encoding"
+		return "HTTP/1.0 does not support Transfer-Encoding"
 	case !bytes.EqualFold(h.text(fieldTransferEncoding), chunked):
 		return "the only supported Transfer-Encoding is chunked"
 	}
@@ -101,12 +99,12 @@ func headerFault(protocol, raw []byte) string {
 func (h *header) add(line []byte) (fault string) {
 	name, value, ok := bytes.Cut(line, []byte{':'})
 	if !ok || !token(name) {
-		// This also refuses continuation lines, which begin with a space, and "Host :".
-		return "a header line is not a name, a colon and a value"
+		// This also rejects folded lines and whitespace before the colon.
+		return "header lines must consist of a name, a colon and a value"
 	}
 	for _, c := range value {
 		if c < ' ' && c != '\t' || c == 0x7f {
-			return "a header field has a control character"
+			return "a header value contains a control character"
 		}
 	}
 	for i, single := range singletonHeaders {
@@ -114,14 +112,14 @@ func (h *header) add(line []byte) (fault string) {
 			continue
 		}
 		if h.has(i) {
-			return "there is more than one " + string(single)
+			return "there is more than one " + string(single) + " header"
 		}
 		h[i] = value
 	}
 	return ""
 }
 
-// token reports whether b can be the name of a field (RFC 9110 §5.6.2).
+// token reports whether b is a valid header name (RFC 9110 §5.6.2).
 func token(b []byte) bool {
 	for _, c := range b {
 		alpha := c|0x20 >= 'a' && c|0x20 <= 'z'

@@ -24,11 +24,11 @@ type Handler interface {
 type RequestInfo struct {
 	Caller    entity.Caller // zero if the method needs no token
 	From      netip.Addr
-	Host      string // under which the client knows the server
+	Host      string // host name from the request, without the port
 	Cookie    func(name string) string
-	SetCookie *http.Cookie // for the response, also if it is an error
+	SetCookie *http.Cookie // set by the handler; sent even with an error response
 
-	// These are as in an AIRequest, and only for the Handlers of Deps.
+	// MayRead and Allowed are set only for Deps.Handlers. See AIRequest.
 	MayRead bool
 	Allowed func() error
 }
@@ -58,17 +58,17 @@ func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *pr
 	}
 	refused := entity.Public(err)
 	if refused.Code == entity.Internal {
-		s.log.Error("the gateway could not answer", "method", x.route.name, "error", err)
+		s.log.Error("gateway handler failed", "method", x.route.name, "error", err)
 	}
 	return nil, refusal(refused)
 }
 
-// ServeLocalText serves a text to browsers on this machine, and makes them ask again every few seconds. A site
-// whose name leads to this machine does not get it. Call it before Serve.
+// ServeLocalText serves an auto-refreshing plain text page to browsers on this machine. It requires a
+// loopback host name to prevent DNS rebinding. Call it before Serve.
 func (s *Server) ServeLocalText(path string, text func() string) {
 	s.addRoute(path, "page", func(x *exchange) *problem {
 		if !ratelimit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
-			return refuse(entity.Denied, "this page is only for the machine on which the server runs")
+			return refusal(errLocalOnly)
 		}
 		x.ctx.Response.Header.Set("Refresh", "3")
 		x.ctx.SetContentType("text/plain; charset=utf-8")

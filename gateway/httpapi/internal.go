@@ -23,12 +23,12 @@ import (
 	"kith/gateway/auth"
 )
 
-// InternalConns is the maximum number of connections of the internal server, at its
-// address and its socket together. They count towards the process's limit of open files.
+// InternalConns limits the internal server's connections across its TCP listener and Unix socket. They
+// count toward the process's open file limit.
 const InternalConns = 256
 
-// The limits of the internal server. It has few clients, all of them the operator's. A
-// profile takes 30 s, and the largest request body is the name of a folder.
+// Limits of the internal server, whose few clients send only small requests. The write timeout matches the
+// duration of a CPU profile.
 const (
 	internalReadTimeout  = 5 * time.Second
 	internalIdleTimeout  = 2 * time.Minute
@@ -36,31 +36,30 @@ const (
 	internalBodyBytes    = 8 << 10
 )
 
-// A Check reports whether the process should get requests. It must not block: load balancers
-// give up after about a second and try again.
+// A Check is a readiness check. It must not block, because load balancers time out after about a second.
 type Check struct {
 	Name  string
-	Ready func() error // nil, or why not
-	Warns bool         // a warning: the process should get requests anyway
+	Ready func() error // returns nil if ready
+	Warns bool         // report failures without marking the server unready
 }
 
 // InternalDeps are the dependencies of the internal server.
 type InternalDeps struct {
-	Checks  []Check // the checks of /readyz: draining, low disk, …
+	Checks  []Check // run by /readyz
 	Metrics interface {
 		prometheus.Registerer
 		prometheus.Gatherer
 	}
-	Brief   prometheus.Gatherer // those of them that /metrics?brief has; nil: all
+	Brief   prometheus.Gatherer // the subset served at /metrics?brief; nil means all metrics
 	Admin   Admin
 	Console Console
-	Version string // of the product, as released
+	Version string // release version
 	Log     *slog.Logger
 
 	DataDir          string   // compared with DataDirHeader
-	Socket           string   // path of the socket for operators
+	Socket           string   // path of the operator socket
 	Names            []string // host names that requests may use, besides IP addresses and localhost
-	MetricsTokenFile string   // file with the token for /metrics; empty: there is no token
+	MetricsTokenFile string   // contains the bearer token for /metrics; optional
 }
 
 // InternalServer serves health checks and operator endpoints on two listeners. The TCP listener
@@ -71,19 +70,19 @@ type InternalServer struct {
 	deps    InternalDeps
 	pages   map[string]fasthttp.RequestHandler // by path
 	acts    map[string]action                  // by path
-	profile fasthttp.RequestHandler            // the index of the profiles, and the profiles that have no page of their own
+	profile fasthttp.RequestHandler            // serves the pprof index and the profiles not listed in pages
 
 	sessions consoleSessions
 
 	address, socket *baseServer
-	port            atomic.Pointer[net.TCPAddr] // at which address listens
+	port            atomic.Pointer[net.TCPAddr] // address of the TCP listener
 }
 
-// NewInternal returns an InternalServer. It listens when Serve and ServeOperator are called.
+// NewInternal returns an InternalServer. Call Serve and ServeOperator to start it.
 func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	if deps.MetricsTokenFile != "" {
 		if _, err := auth.ReadSecret(deps.MetricsTokenFile); err != nil {
-			return nil, fmt.Errorf("read the token for metrics: %w", err)
+			return nil, fmt.Errorf("read metrics token: %w", err)
 		}
 	}
 	connMetrics, err := newConnMetrics(deps.Metrics, "internal", "the internal listener")
@@ -104,7 +103,7 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	}
 	i.acts = i.actions()
 	if err := i.addConsole(); err != nil {
-		return nil, fmt.Errorf("the console: %w", err)
+		return nil, fmt.Errorf("load console: %w", err)
 	}
 	newServer := func(most int, proven bool) *baseServer {
 		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
@@ -116,12 +115,13 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	return i, nil
 }
 
-// metricsPage serves the metrics. All of them take 16 ms of CPU, mostly for the histograms of each method, which is too much for a
-// load that looks each second. The library's filter name[] gathers them too, and takes 7 ms.
+// metricsPage serves /metrics. A full scrape costs 16 ms of CPU, mostly for per-method histograms, so load
+// tests that poll every second use ?brief. promhttp's name[] filter is no substitute: it still gathers
+// everything, and takes 7 ms.
 func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {
 	handler := func(g prometheus.Gatherer) fasthttp.RequestHandler {
 		return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(g, promhttp.HandlerOpts{
-			DisableCompression: true, // It is read on this machine.
+			DisableCompression: true, // Scrapers are local.
 		}))
 	}
 	long, short := handler(all), handler(brief)
@@ -134,18 +134,18 @@ func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {
 	}
 }
 
-// Serve serves the connections of ln, which may come from anybody, until Shutdown.
+// Serve accepts untrusted connections on ln until Shutdown is called.
 func (i *InternalServer) Serve(ln net.Listener) error {
 	port, _ := ln.Addr().(*net.TCPAddr)
 	i.port.Store(port)
 	return i.address.serve(ln)
 }
 
-// ServeOperator serves the connections of a listener that ListenOperator made.
+// ServeOperator accepts operator connections on ln, which must come from ListenOperator.
 func (i *InternalServer) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
 
-// Shutdown ends Serve and ServeOperator like Server.Shutdown. Call it last: until then the
-// operator can see what the process is waiting for.
+// Shutdown stops both listeners gracefully, like [Server.Shutdown]. Call it last, so that the operator can
+// inspect the process while it shuts down.
 func (i *InternalServer) Shutdown(ctx context.Context) error {
 	return errors.Join(i.address.shutdown(ctx), i.socket.shutdown(ctx))
 }
@@ -153,18 +153,18 @@ func (i *InternalServer) Shutdown(ctx context.Context) error {
 // profiles is the path that net/http/pprof requires.
 const profiles = "/debug/pprof/"
 
-// serve answers a request. proven means that it came through the operator's socket.
+// serve handles a request. proven is true if it arrived on the operator socket.
 func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	path := string(ctx.Path())
 	defer func() {
 		if r := recover(); r != nil {
-			i.deps.Log.Error("internal page panicked", "path", path, "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-			newProblem(fasthttp.StatusInternalServerError, "internal", "the page failed because of a bug; see the log").write(ctx)
+			i.deps.Log.Error("internal handler panicked", "path", path, "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
+			refusal(entity.ErrInternal).write(ctx)
 		}
 	}()
 	setSecurityHeaders(ctx)
 	if fault := framingFault(ctx); fault != "" {
-		p := refuse(entity.Invalid, "%s", fault)
+		p := refusal(errAmbiguousHTTPFraming.With(fault))
 		p.hangUp = true
 		p.write(ctx)
 		return
@@ -177,10 +177,10 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	act, acts := i.acts[path]
 	refused, operator := i.refuseCrossSite(ctx), func() string { return operatorOf(ctx) }
 	switch {
-	case proven && isConsole(path): // Through a tunnel to the socket the page would have all rights.
-		refused = refuse(entity.Denied, "the console is at listen.internal; kith console prints its link")
+	case proven && isConsole(path): // A page served through the socket would have full operator access.
+		refused = refusal(errConsoleNotOnSocket)
 	case proven && i.wrongPort(ctx):
-		refused = refuse(entity.Denied, "another program listens at that address, and has named the socket of this server; name your server's configuration with --config")
+		refused = refusal(errOperatorSocketMismatch)
 	case refused == nil && proven:
 		refused = i.refuseOtherDataDir(ctx)
 	case refused != nil:
@@ -199,34 +199,28 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith files`, `kith deadletters`, `kith clock` and `kith mark`, "+adminPath)
+		refusal(errOperatorPathNotFound).write(ctx)
 	case !ctx.IsGet() && !ctx.IsHead():
-		refuseInternal(ctx, fasthttp.StatusMethodNotAllowed, "only GET is allowed here")
+		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("GET"))
+		p.allow = "GET, HEAD"
+		p.write(ctx)
 	default:
 		page(ctx)
 	}
 }
 
-func refuseInternal(ctx *fasthttp.RequestCtx, status int, sentence string) {
-	p := unsupported(status, "%s", sentence)
-	if status == fasthttp.StatusMethodNotAllowed {
-		p.allow = "GET, HEAD"
-	}
-	p.write(ctx)
-}
-
-// healthz reports that the process is alive. Use it, not /readyz, to decide about
-// restarts: a restart does not help against a full disk.
+// healthz is the liveness probe. Base restarts on it rather than on /readyz, which also fails for problems
+// that a restart cannot fix, such as a full disk.
 func (i *InternalServer) healthz(ctx *fasthttp.RequestCtx) {
 	ctx.SetContentType("text/plain; charset=utf-8")
 	ctx.SetBodyString("ok\n")
 }
 
-// readyz reports whether the process should get requests, and if not, why.
+// readyz is the readiness probe. Its response includes the result of each check.
 func (i *InternalServer) readyz(ctx *fasthttp.RequestCtx) {
 	answer := struct {
 		Ready  bool              `json:"ready"`
-		Checks map[string]string `json:"checks"` // "ok" or a sentence
+		Checks map[string]string `json:"checks"` // "ok" or an error message
 	}{true, map[string]string{}}
 	for _, c := range i.deps.Checks {
 		answer.Checks[c.Name] = "ok"
@@ -250,7 +244,7 @@ type Build struct {
 	Version   string `json:"version"`
 	Go        string `json:"go"`
 	Commit    string `json:"commit,omitempty"`
-	Committed string `json:"committed,omitempty"` // when, RFC 3339
+	Committed string `json:"committed,omitempty"` // commit time in RFC 3339 format
 	Modified  bool   `json:"modified,omitempty"`  // there were uncommitted changes
 }
 
@@ -276,7 +270,7 @@ func ThisBuild(version string) Build {
 func page(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // Not possible: v has only strings, booleans, times and numbers.
+		panic(err) // Callers pass only types that always marshal.
 	}
 	return append(b, '\n')
 }

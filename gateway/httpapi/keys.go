@@ -10,8 +10,8 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// userHeader is the header field in which a server key names the user as whom it acts. Without it, it
-// acts as the tenant.
+// userHeader names the user that a server key acts as. If the header is absent, the key acts as the
+// tenant.
 const userHeader = "Kith-User"
 
 // authenticateKey authenticates a request with a server key.
@@ -22,9 +22,9 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 	}
 	m, named := x.route.method, x.ctx.Request.Header.PeekAll(userHeader)
 	user, scope := "", m.AsTenant
-	if len(named) > 0 { // An empty name must not make a mistake speak as the tenant.
+	if len(named) > 0 { // Reject an empty header, so that a client bug cannot act as the tenant.
 		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
-			return refuse(entity.Invalid, "%s must name one user: %s", userHeader, entity.UserIDRule)
+			return refusal(entity.ErrInvalidUserID.With(userHeader))
 		}
 	}
 	x.caller = entity.KeyCaller(t, key.Name, user)
@@ -32,7 +32,7 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 		return refusal(err)
 	}
 	if !slices.Contains(key.Scopes, scope) {
-		return refuse(entity.Denied, "this needs a key with the scope %s", ScopeName(scope))
+		return refusal(errInsufficientScope.With(ScopeName(scope)))
 	}
 	x.scopes = key.Scopes
 	x.allowed = func() *problem {
@@ -42,9 +42,10 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 	return next(x)
 }
 
-// serverKey reads a key. There is no cache, so one that was revoked is refused from that commit on.
+// serverKey looks up a key and checks its IP allowlist. Keys are not cached, so revocation takes effect
+// immediately.
 func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *problem) {
-	unknown := refuse(entity.Unauthorized, "this server key does not exist, has expired or was revoked")
+	unknown := refusal(errServerKeyInvalid)
 	t, ok := s.tenant(tenant)
 	if !ok {
 		return 0, nil, unknown
@@ -59,13 +60,14 @@ func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tena
 		return 0, nil, unknown
 	}
 	if networks, err := ratelimit.ParseProxies(found[0].Networks); err != nil || len(networks) > 0 && !networks.Trust(from) {
-		return 0, nil, refuse(entity.Denied, "this server key does not work from this address")
+		return 0, nil, refusal(errServerKeyAddressDenied)
 	}
 	return t, found[0], nil
 }
 
-// recordImpersonation stores that a key acts as a user, before it does. A key is none of their devices. It can
-// manage a user who does not meet a requirement, but not read or write for them.
+// recordImpersonation records that a server key is about to act as a user, without registering a device.
+// If the user has an unmet requirement, the key may manage the account but not read or write on the user's
+// behalf.
 func (s *Server) recordImpersonation(x *exchange) *problem {
 	if x.caller.IsTenant() {
 		return nil
@@ -78,7 +80,7 @@ func (s *Server) recordImpersonation(x *exchange) *problem {
 	return p
 }
 
-// ScopeName returns a scope as operators write it, or "" for none.
+// ScopeName returns the lowercase name of a scope, or "" if it is unspecified.
 func ScopeName(s pb.Op_Scope) string {
 	if s == pb.Op_SCOPE_UNSPECIFIED {
 		return ""

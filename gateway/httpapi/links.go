@@ -16,7 +16,7 @@ import (
 	"kith/internal/service/files"
 )
 
-// fileLinkTTL is how long a link to a file works at most.
+// fileLinkTTL is the maximum lifetime of a file link.
 const fileLinkTTL = time.Hour
 
 // fileLink is the content of a URL for clients that cannot send a token, such as media players. It
@@ -27,8 +27,8 @@ type fileLink struct {
 	Until         int64          `json:"t"` // Unix seconds, by Server.now
 	Place         []byte         `json:"p"`
 	Authorization string         `json:"a,omitempty"`
-	User          string         `json:"u,omitempty"` // as whom a server key acts
-	Owner         *entity.Caller `json:"o,omitempty"` // instead of both, for a scanner
+	User          string         `json:"u,omitempty"` // the user that a server key acts as
+	Owner         *entity.Caller `json:"o,omitempty"` // replaces Authorization and User in virus scanner links
 }
 
 func newLinkCipher(key []byte) (cipher.AEAD, error) {
@@ -41,11 +41,12 @@ func newLinkCipher(key []byte) (cipher.AEAD, error) {
 
 func randomLinkKey() []byte {
 	key := make([]byte, 32)
-	_, _ = rand.Read(key) // It never fails.
+	_, _ = rand.Read(key) // rand.Read never fails.
 	return key
 }
 
-// SetLinkKey makes links with a key of 32 bytes that the other nodes of a cluster have, too. Earlier links still work here.
+// SetLinkKey sets the 32-byte key that a cluster's nodes share to encrypt file links. Links created with
+// this node's own key remain valid on this node.
 func (s *Server) SetLinkKey(key []byte) error {
 	shared, err := newLinkCipher(key)
 	if err == nil {
@@ -69,7 +70,7 @@ func (s *Server) unseal(sealed []byte, ref string) ([]byte, error) {
 	return s.links.Open(nil, nil, sealed, []byte(ref))
 }
 
-// link answers Files.Link.
+// link implements Files.Link.
 func (s *Server) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *problem) {
 	if _, err := s.files.Find(x.caller, req.File, files.Original); err != nil {
 		return nil, fileRefusal(err)
@@ -77,19 +78,20 @@ func (s *Server) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *pro
 	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: x.header(fasthttp.HeaderAuthorization), User: x.header(userHeader)}, req.File)}, nil
 }
 
-// ScannerLink returns the path at which a scanner can fetch a file that is held back.
+// ScannerLink returns a path from which a virus scanner can download a file that is awaiting its scan.
 func (s *Server) ScannerLink(owner entity.Caller, ref string) string {
 	return s.seal(fileLink{Owner: &owner}, &pb.FilePlace{Ref: ref})
 }
 
 func (s *Server) seal(l fileLink, place *pb.FilePlace) string {
 	l.Until = s.now().Add(fileLinkTTL).Unix()
-	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // It cannot fail,
-	text, _ := json.Marshal(l)                                                                                           // nor can this.
+	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // Marshaling cannot fail.
+	text, _ := json.Marshal(l)
 	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }
 
-// withFileLink finds the place of a file: in the address, or in its link.
+// withFileLink sets x.place from the URL. If the URL contains an encrypted link, the location and the
+// credentials come from that link.
 func (s *Server) withFileLink(next handlerFunc) handlerFunc {
 	return func(x *exchange) (p *problem) {
 		sealed := x.ctx.QueryArgs().Peek("link")
@@ -106,7 +108,7 @@ func (s *Server) withFileLink(next handlerFunc) handlerFunc {
 			text, err = s.unseal(text, x.place.Ref)
 		}
 		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
-			return refuse(entity.Unauthorized, "this link has expired; get a new one with Files.Link")
+			return refusal(errFileLinkExpired)
 		}
 		if l.Owner != nil {
 			x.caller = *l.Owner

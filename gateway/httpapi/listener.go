@@ -13,33 +13,30 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// limits bound the connections of a listener.
+// limits contains a listener's connection limits.
 type limits struct {
 	conns int
-	perIP int // from one IPv4 address or one IPv6 network of 64 bits
+	perIP int // per IPv4 address or IPv6 /64 network
 
-	proxies ratelimit.Proxies // trusted to tell the address of a client; perIP does not apply to them
+	proxies ratelimit.Proxies // trusted proxies, which are exempt from perIP
 }
 
 const (
-	// acceptPause is how long the listener waits when the process has no free file
-	// descriptors. 50 ms: by then some connection has ended, or will soon.
+	// acceptPause is the delay before retrying Accept when the process is out of file descriptors.
 	acceptPause = 50 * time.Millisecond
 
-	// drainTime and drainBytes bound how long a connection is still read before it is
-	// closed. Otherwise the kernel would answer incoming data with a reset, and the
-	// client might lose the response. 1 s and 4 MiB: a client that sends more does not
-	// read the response.
+	// drainTime and drainBytes limit how much unread input is discarded before a connection is closed.
+	// Without draining, the kernel would send a TCP reset, and the client might lose the response.
 	drainTime  = time.Second
 	drainBytes = 4 << 20
 )
 
-// listener counts connections, in total and by address. If there is no room for a new
-// connection, it closes an older one that has no request in progress or whose request is
-// not complete yet. If there is none, it closes the new connection without a
-// response, because writing one could block and would cost the server more than the
-// attacker. fasthttp itself does not count IPv6 addresses, and stops when the process
-// runs out of file descriptors.
+// listener enforces total and per-address connection limits. At a limit, it evicts a connection that is
+// idle or still sending its request. If there is none, it closes the new connection without a response,
+// because writing could block and would cost the server more than the attacker.
+//
+// fasthttp's own limits are not used, because it ignores IPv6 addresses and stops serving when file
+// descriptors run out.
 type listener struct {
 	net.Listener
 	limits      limits
@@ -58,7 +55,7 @@ func newListener(ln net.Listener, l limits, c connMetrics) *listener {
 	}
 }
 
-// Accept returns the next connection for which there is room.
+// Accept returns the next connection that is within the limits.
 func (l *listener) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()
@@ -78,7 +75,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// isTemporary reports whether err is temporary.
+// isTemporary reports whether err indicates a shortage of file descriptors or memory.
 func isTemporary(err error) bool {
 	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM} {
 		if errors.Is(err, e) {
@@ -88,7 +85,7 @@ func isTemporary(err error) bool {
 	return false
 }
 
-// admit counts a connection, or returns nil if there is no room for it.
+// admit registers a connection, or returns nil if that would exceed a limit.
 func (l *listener) admit(raw net.Conn) *conn {
 	peer := ratelimit.PeerOf(raw.RemoteAddr())
 	c := &conn{Conn: raw, listener: l, proxied: l.limits.proxies.Trust(peer)}
@@ -109,8 +106,8 @@ func (l *listener) admit(raw net.Conn) *conn {
 	return c
 }
 
-// take counts a connection of an address, if there is room or another connection can be
-// closed for it. The caller holds mu.
+// take reserves a connection slot for an address, evicting one of the address's connections if necessary.
+// The caller holds mu.
 func (l *listener) take(prefix netip.Prefix) bool {
 	return l.addresses.Take(prefix) || l.evict(l.evictable.NextOf(prefix)) && l.addresses.Take(prefix)
 }
@@ -125,21 +122,21 @@ func (l *listener) evict(m *ratelimit.Entry[*conn]) bool {
 	return true
 }
 
-// evictLocked does the work of evict. The caller holds mu.
+// evictLocked releases and closes c. The caller holds mu.
 func (l *listener) evictLocked(c *conn) {
 	l.connMetrics.evicted.Inc()
 	l.releaseLocked(c)
-	_ = c.Conn.Close() // The goroutine that serves it notices.
+	_ = c.Conn.Close() // This unblocks the connection's goroutine.
 }
 
-// release removes a connection from the counts.
+// release unregisters a connection. It is idempotent.
 func (l *listener) release(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.releaseLocked(c)
 }
 
-// releaseLocked does the work of release. The caller holds mu.
+// releaseLocked is like release, but the caller holds mu.
 func (l *listener) releaseLocked(c *conn) {
 	if _, there := l.conns[c]; !there {
 		return
@@ -159,8 +156,7 @@ func (c *conn) removeEvictable() {
 	}
 }
 
-// markBusy protects the connection from being closed to make room for others, until markIdle is
-// called. Its request is complete.
+// markBusy protects the connection from eviction until markIdle is called.
 func (c *conn) markBusy() {
 	c.listener.mu.Lock()
 	defer c.listener.mu.Unlock()
@@ -168,7 +164,7 @@ func (c *conn) markBusy() {
 	c.removeEvictable()
 }
 
-// markIdle ends the protection that markBusy began.
+// markIdle makes the connection evictable again.
 func (c *conn) markIdle() {
 	l := c.listener
 	l.mu.Lock()
@@ -178,31 +174,31 @@ func (c *conn) markIdle() {
 	}
 }
 
-// closeAll closes the listener and all open connections. It returns their number.
+// closeAll closes the listener and its connections, and returns the number of connections closed.
 func (l *listener) closeAll() int {
-	_ = l.Close() // It is closed already, except in the case that shutdown explains.
+	_ = l.Close() // Usually already closed by fasthttp.
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for c := range l.conns {
-		_ = c.Conn.Close() // The goroutine that serves it notices and releases it.
+		_ = c.Conn.Close() // The connection's goroutine then releases it.
 	}
 	return len(l.conns)
 }
 
-// conn is a connection. Its listener counts it until it is closed.
+// conn is a connection tracked by a listener.
 type conn struct {
 	net.Conn
 	listener  *listener
-	prefix    netip.Prefix            // the address or network for limits.perIP; the zero Prefix: no limit
+	prefix    netip.Prefix            // key for limits.perIP; zero if the limit does not apply
 	proxied   bool                    // the peer is a trusted proxy
-	inspector requestInspector        // for the request that is being read
+	inspector requestInspector        // inspects the current request
 	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by markBusy
 	unread    atomic.Bool             // the peer may be sending data that will not be read
 	backlog   backlogEntry
 	once      sync.Once
 }
 
-// Read also passes the data to the inspector.
+// Read implements net.Conn, and passes the data to the inspector.
 func (c *conn) Read(b []byte) (n int, err error) {
 	n, err = c.Conn.Read(b)
 	c.inspector.inspect(b[:n])
@@ -217,7 +213,7 @@ func (c *conn) Close() error {
 		if c.unread.Load() {
 			c.drain()
 		}
-		c.listener.release(c) // First, so that the client can connect again as soon as it sees the end.
+		c.listener.release(c) // Release first, so that the client can reconnect immediately.
 		err = c.Conn.Close()
 	})
 	return err

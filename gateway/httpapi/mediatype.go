@@ -21,7 +21,7 @@ var (
 	protoMedia = &mediaType{"application/protobuf", wire.ProtoPayload}
 )
 
-// mediaByName has every Content-Type that requests may use.
+// mediaByName maps each supported Content-Type to its media type.
 var mediaByName = map[string]*mediaType{
 	"application/json":       jsonMedia,
 	"application/protobuf":   protoMedia,
@@ -29,14 +29,13 @@ var mediaByName = map[string]*mediaType{
 }
 
 // mediaNames lists the types for error messages.
-const mediaNames = "application/json and application/protobuf"
+const mediaNames = "application/json or application/protobuf"
 
-// negotiate returns the types of the request's body and of the response. A request
-// without a Content-Type must have no body, and is answered in JSON unless Accept says
-// otherwise.
+// negotiate returns the media types of the request and the response. Content-Type may be omitted only if
+// the body is empty, and then defaults to JSON.
 func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p *problem) {
 	if coding := h.Peek(fasthttp.HeaderContentEncoding); len(coding) > 0 && !bytes.EqualFold(coding, []byte("identity")) {
-		return nil, nil, unsupported(fasthttp.StatusUnsupportedMediaType, "a body must not be compressed")
+		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedContentEncoding)
 	}
 	name, charset := parseMedia(string(h.ContentType()))
 	in = mediaByName[name]
@@ -44,12 +43,12 @@ func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p 
 	case name == "" && bodyBytes == 0:
 		in = jsonMedia
 	case in == nil:
-		return nil, nil, unsupported(fasthttp.StatusUnsupportedMediaType, "the Content-Type must be one of %s", mediaNames)
+		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With(mediaNames))
 	case charset != "" && charset != "utf-8":
-		return nil, nil, unsupported(fasthttp.StatusUnsupportedMediaType, "the charset must be utf-8")
+		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedCharset)
 	}
 	if out = accepted(string(h.Peek(fasthttp.HeaderAccept)), in); out == nil {
-		return nil, nil, unsupported(fasthttp.StatusNotAcceptable, "the possible types of responses are %s, but Accept allows neither", mediaNames)
+		return nil, nil, newProblem(fasthttp.StatusNotAcceptable, errNotAcceptable.With(mediaNames))
 	}
 	return in, out, nil
 }
@@ -66,8 +65,8 @@ func parseMedia(field string) (name, charset string) {
 	return strings.ToLower(strings.TrimSpace(name)), charset
 }
 
-// accepted returns the type that Accept prefers, or nil if it allows none. If several are
-// equal, the type of the request wins.
+// accepted returns the supported type that the Accept header ranks highest, or nil if there is none. Ties
+// go to the request's own type.
 func accepted(accept string, in *mediaType) *mediaType {
 	if strings.TrimSpace(accept) == "" {
 		return in
@@ -87,7 +86,7 @@ func accepted(accept string, in *mediaType) *mediaType {
 	return best
 }
 
-// quality returns the weight of an item of Accept, which is 1 by default.
+// quality returns the q-value in the parameters of an Accept item. The default is 1.
 func quality(parameters string) float64 {
 	for parameter := range strings.SplitSeq(parameters, ";") {
 		key, value, _ := strings.Cut(parameter, "=")

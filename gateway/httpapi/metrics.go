@@ -8,10 +8,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// latencyBuckets are the buckets of the histogram: from a query in memory to CallTimeout.
+// latencyBuckets range from an in-memory query to the default CallTimeout, in seconds.
 var latencyBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
 
-// metrics are the metrics of the HTTP API.
 type metrics struct {
 	requests    *prometheus.CounterVec
 	latency     *prometheus.HistogramVec
@@ -25,18 +24,18 @@ type connMetrics struct {
 	rejected, evicted prometheus.Counter
 }
 
-// newConnMetrics makes the metrics of a listener. name is a part of the metrics' names, and
-// listener is used in their help texts.
+// newConnMetrics registers a listener's metrics. name appears in the metric names, and listener in the
+// help texts.
 func newConnMetrics(r prometheus.Registerer, name, listener string) (connMetrics, error) {
 	c := connMetrics{
 		open: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_" + name + "_connections", Help: "Open connections at " + listener + ".",
+			Name: "kith_" + name + "_connections", Help: "Open connections to " + listener + ".",
 		}),
 		rejected: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_" + name + "_connections_refused_total", Help: "Connections that " + listener + " closed at once because there were too many.",
+			Name: "kith_" + name + "_connections_refused_total", Help: "Connections that " + listener + " rejected because a connection limit was reached.",
 		}),
 		evicted: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_" + name + "_displaced_total", Help: "Connections that were idle, unauthenticated or did not read, and that " + listener + " closed to make room for new ones.",
+			Name: "kith_" + name + "_displaced_total", Help: "Idle, unauthenticated or stalled connections that " + listener + " evicted to make room for new ones.",
 		}),
 	}
 	return c, errors.Join(r.Register(c.open), r.Register(c.rejected), r.Register(c.evicted))
@@ -46,14 +45,14 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_http_requests_total",
-			Help: "Requests to the HTTP API, by API method (none: there is no such method) and HTTP status.",
+			Help: "Requests to the HTTP API, by API method and HTTP status. The method is none for unknown paths.",
 		}, []string{"method", "code"}),
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "kith_http_request_seconds", Buckets: latencyBuckets,
 			Help: "Time from the last byte of a request to its response, by API method.",
 		}, []string{"method"}),
 		panics: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_http_panics_total", Help: "Requests to the HTTP API that ended in a panic.",
+			Name: "kith_http_panics_total", Help: "Requests to the HTTP API that caused a panic.",
 		}),
 	}
 	var err error
@@ -61,7 +60,6 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	return m, errors.Join(err, r.Register(m.requests), r.Register(m.latency), r.Register(m.panics))
 }
 
-// countResponse counts a response.
 func (m *metrics) countResponse(r *route, status int, took time.Duration) {
 	m.requests.WithLabelValues(r.name, strconv.Itoa(status)).Inc()
 	r.latency.Observe(took.Seconds())

@@ -17,27 +17,25 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"kith/actors/entity"
 	"kith/gateway/auth"
 )
 
-// operatorConns is how many of InternalConns are reserved for the socket, so that other
-// clients cannot keep the operator out.
+// operatorConns is the share of InternalConns reserved for the Unix socket, so that other clients cannot
+// lock the operator out.
 const operatorConns = 16
 
-// socketHeader is the header field that tells a program on this machine the path of the
-// operator's socket. The path is not a secret: the kernel decides who may open it.
+// socketHeader is the response header that advertises the operator socket's path. The path is not secret,
+// because the kernel controls access to the socket.
 const socketHeader = "Kith-Socket"
 
-// portHeader is the header field with the address at which a command was told the path of the socket.
+// portHeader carries the TCP address from which a CLI command learned the socket's path.
 const portHeader = "Kith-Port"
 
-// DataDirHeader carries the data folder that a command is meant for, as a percent-encoded absolute
-// path. A server with another folder answers 421 Misdirected Request (RFC 9110, section 15.5.20).
+// DataDirHeader carries the data directory that a CLI command targets, as a percent-encoded absolute path.
+// A server that uses a different directory responds with 421 Misdirected Request (RFC 9110 §15.5.20).
 const DataDirHeader = "Kith-Data-Dir"
 
-// maxSocketPath is the maximum length of a socket's path that every kernel supports, in
-// bytes.
+// maxSocketPath is the maximum portable length of a Unix socket path, in bytes.
 const maxSocketPath = 103
 
 // An operatorSocket is a Unix socket that accepts only root and the user who runs this
@@ -47,8 +45,7 @@ type operatorSocket struct {
 	path string
 }
 
-// ListenOperator creates the socket for operators. It replaces a socket that a killed
-// process has left behind.
+// ListenOperator creates the operator socket at path, replacing any stale socket left by a killed process.
 func ListenOperator(path string) (net.Listener, error) {
 	err := removeStale(path)
 	if err != nil {
@@ -60,9 +57,9 @@ func ListenOperator(path string) (net.Listener, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("make the socket %s: %w", path, err)
+		return nil, fmt.Errorf("create socket %s: %w", path, err)
 	}
-	s.SetUnlinkOnClose(false) // It would use the path from withSocket, which may no longer be valid.
+	s.SetUnlinkOnClose(false) // Unlinking would use withSocket's temporary path.
 	return s, nil
 }
 
@@ -79,7 +76,7 @@ func removeStale(path string) error {
 	}
 	c, err := dialOperator(path)
 	if err == nil {
-		return errors.Join(fmt.Errorf("another server listens at %s", path), c.Close())
+		return errors.Join(fmt.Errorf("another server is listening on %s", path), c.Close())
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) {
 		return err
@@ -95,8 +92,8 @@ func dialOperator(path string) (c net.Conn, err error) {
 	return c, err
 }
 
-// withSocket calls use with a path that is short enough for a socket address. A longer
-// path is replaced by one through the open file descriptor of its folder.
+// withSocket calls use with an equivalent of path that fits in a socket address. It shortens long paths
+// through /proc/self/fd.
 func withSocket(path string, use func(string) error) error {
 	if len(path) <= maxSocketPath {
 		return use(path)
@@ -111,8 +108,8 @@ func withSocket(path string, use func(string) error) error {
 // Addr returns the path that ListenOperator was called with.
 func (s operatorSocket) Addr() net.Addr { return &net.UnixAddr{Name: s.path, Net: "unix"} }
 
-// Accept returns the next connection of root or of the user who runs this process. It
-// closes all others.
+// Accept returns the next connection from root or the server's own user. It closes connections from other
+// users.
 func (s operatorSocket) Accept() (net.Conn, error) {
 	for {
 		c, err := s.AcceptUnix()
@@ -126,7 +123,7 @@ func (s operatorSocket) Accept() (net.Conn, error) {
 	}
 }
 
-// operatorOf returns the account of whoever sent a request to the operator's socket.
+// operatorOf returns the OS user who sent a request over the operator socket.
 func operatorOf(ctx *fasthttp.RequestCtx) string {
 	socket, ok := ctx.Conn().(*conn).Conn.(*net.UnixConn)
 	if !ok {
@@ -147,38 +144,37 @@ func (s operatorSocket) Close() error {
 	return os.Remove(s.path)
 }
 
-// wrongPort reports whether a command was sent to this server's socket by a port that is not this server's.
+// wrongPort reports whether the client learned this socket's path from a TCP port that does not belong to
+// this server.
 func (i *InternalServer) wrongPort(ctx *fasthttp.RequestCtx) bool {
 	via, mine := string(ctx.Request.Header.Peek(portHeader)), i.port.Load()
 	if via == "" {
 		return false
 	}
-	host, port, _ := net.SplitHostPort(via) // Otherwise it has no port, which is wrong, too.
+	host, port, _ := net.SplitHostPort(via) // On error, port is empty and does not match.
 	ip := net.ParseIP(host)
 	return mine == nil || port != strconv.Itoa(mine.Port) || ip != nil && !mine.IP.IsUnspecified() && !ip.Equal(mine.IP)
 }
 
-// refuseOtherDataDir refuses a command that is meant for another data folder. It compares the
-// folders themselves, so symbolic links and relative paths match.
+// refuseOtherDataDir rejects a command that targets a different data directory. It compares with
+// os.SameFile, so symbolic links and relative paths match.
 func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *problem {
 	header := string(ctx.Request.Header.Peek(DataDirHeader))
 	if header == "" {
 		return nil
 	}
-	named, _ := url.PathUnescape(header)   // After any error, SameFile is false.
-	own, _ := filepath.Abs(i.deps.DataDir) // Likewise.
-	namedDir, _ := os.Stat(named)          // Likewise.
-	ownDir, _ := os.Stat(own)              // Likewise.
+	named, _ := url.PathUnescape(header) // Any error in these calls makes SameFile return false.
+	own, _ := filepath.Abs(i.deps.DataDir)
+	namedDir, _ := os.Stat(named)
+	ownDir, _ := os.Stat(own)
 	if os.SameFile(namedDir, ownDir) {
 		return nil
 	}
-	return newProblem(fasthttp.StatusMisdirectedRequest, entity.Conflict.String(), fmt.Sprintf(
-		"the server at %s uses the data folder %s, not %s; pass the right server's address with --addr, or correct --data-dir", ctx.Host(), own, named))
+	return newProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(ctx.Host(), own, named))
 }
 
-// operatorOnly refuses requests that have to come through the operator's socket.
-// Everybody may read the health and the version, and clients with the token may read the
-// metrics.
+// operatorOnly rejects TCP requests for endpoints that require the operator socket. The health and version
+// endpoints are public, and /metrics is allowed with the metrics token.
 func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *problem {
 	var p *problem
 	switch path {
@@ -188,17 +184,16 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *pr
 		if i.hasMetricsToken(ctx) {
 			return nil
 		}
-		p = refuse(entity.Unauthorized, "metrics are only available at the operator's socket %s, or with the token in operator.metrics_token_file", i.deps.Socket)
+		p = refusal(errMetricsTokenRequired.With(i.deps.Socket))
 	default:
-		p = refuse(entity.Denied, "this page is only available at the operator's socket: curl --unix-socket %s http://localhost%s", i.deps.Socket, path)
+		p = refusal(errOperatorSocketRequired.With(i.deps.Socket, path))
 	}
 	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
 }
 
-// hasMetricsToken reports whether a request has the token for metrics. It reads the file each
-// time, so that a new token is valid at once. Metrics are usually read four times a
-// minute.
+// hasMetricsToken reports whether a request carries the metrics token. It rereads the token file on every
+// scrape, so rotation takes effect immediately.
 func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 	field := string(ctx.Request.Header.Peek(fasthttp.HeaderAuthorization))
 	if i.deps.MetricsTokenFile == "" || len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
@@ -206,15 +201,14 @@ func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 	}
 	token, err := auth.ReadSecret(i.deps.MetricsTokenFile)
 	if err != nil {
-		i.deps.Log.Warn("the token for metrics cannot be read", "error", err)
+		i.deps.Log.Warn("cannot read metrics token", "error", err)
 		return false
 	}
 	return subtle.ConstantTimeCompare(token, []byte(strings.TrimSpace(field[len(scheme):]))) == 1
 }
 
-// refuseCrossSite refuses requests that a page of another website made a browser send. Such a
-// request has the other origin in its header. Or the website has pointed its own domain
-// to this machine (DNS rebinding); then the field Host has that domain.
+// refuseCrossSite rejects browser requests initiated by other sites. It checks Origin and Sec-Fetch-Site
+// to prevent CSRF, and Host to prevent DNS rebinding.
 func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
 	h := &ctx.Request.Header
 	host := string(ctx.Host())
@@ -227,9 +221,9 @@ func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
 		slices.ContainsFunc(append([]string{"localhost"}, i.deps.Names...), func(own string) bool { return strings.EqualFold(own, name) })
 	switch {
 	case !named:
-		return refuse(entity.Denied, "use an IP address such as 127.0.0.1, or add the name %q to operator.names", name)
+		return refusal(errHostNotAllowed.With(name))
 	case origin != "" && !strings.EqualFold(origin, "http://"+host), site != "" && site != "none" && site != "same-origin":
-		return refuse(entity.Denied, "web pages may not send requests here")
+		return refusal(errCrossSiteRequest)
 	}
 	return nil
 }

@@ -11,19 +11,20 @@ import (
 	"syscall"
 )
 
-// OperatorClient returns an HTTP client for the internal listener of a server on this machine. Every account can
-// listen at its port while the server is down, so the port is only asked for the path of the operator's
-// socket. Requests go there, if the kernel says that root, the caller or the owner of dataDir listens,
-// and the server there confirms that the port is its own. So only root needs to know the data folder, which
-// may otherwise be empty.
+// OperatorClient returns an HTTP client for a local server's operator endpoints.
+//
+// Any local user could bind the server's port while the server is down, so the client uses the port only
+// to discover the operator socket. It sends requests to that socket only if the listening process runs as
+// root, the caller or the owner of dataDir. The server then confirms that it owns the port. dataDir may be
+// empty unless the caller is root.
 func OperatorClient(dataDir string) *http.Client {
 	return &http.Client{Transport: operatorTransport{dataDir}}
 }
 
 type operatorTransport struct{ dataDir string }
 
-// byAddress does not keep connections open: a command sends only one request, and an open
-// connection could delay the shutdown of the server.
+// byAddress is the transport for socket discovery. Keep-alives are disabled because a command sends only
+// one request, and an open connection could delay server shutdown.
 var byAddress = &http.Transport{DisableKeepAlives: true}
 
 func (t operatorTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -49,19 +50,19 @@ func (t operatorTransport) dial(ctx context.Context, address string) (net.Conn, 
 		return nil, err
 	}
 	if uid, known := peerOf(c.(*net.UnixConn)); known && uid != 0 && uid != os.Geteuid() && !owns(uid, t.dataDir) {
-		return nil, errors.Join(fmt.Errorf("what listens at %s runs as user %d, who does not own the data folder; "+
-			"if it is your server, name its configuration with --config, or run this as that user", address, uid), c.Close())
+		return nil, errors.Join(fmt.Errorf("the process listening on %s runs as user %d, who does not own the data directory; "+
+			"if it is your server, pass its configuration with --config, or run this command as that user", address, uid), c.Close())
 	}
 	return c, nil
 }
 
-// socketAt returns the path of the socket that the port at an address names.
+// socketAt asks the internal listener at address for the operator socket's path.
 func socketAt(ctx context.Context, address string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/metrics", nil)
 	if err != nil {
 		return "", err
 	}
-	r.Host = "localhost" // The socket checks the real name, and says what is wrong with it.
+	r.Host = "localhost" // The real host name is validated later, on the socket.
 	resp, err := byAddress.RoundTrip(r)
 	if err != nil {
 		return "", err
@@ -70,10 +71,10 @@ func socketAt(ctx context.Context, address string) (string, error) {
 	if socket := resp.Header.Get(socketHeader); socket != "" {
 		return socket, nil
 	}
-	return "", fmt.Errorf("what listens at %s is not the internal listener of a server", address)
+	return "", fmt.Errorf("the process listening on %s is not the internal listener of a Kith server", address)
 }
 
-// CheckSocket returns an error if no server listens at an operator's socket.
+// CheckSocket returns an error if no server is listening on the given operator socket.
 func CheckSocket(socket string) error {
 	c, err := dialOperator(socket)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// peerOf returns the user at the other end of a Unix socket, as reported by the kernel.
-// If the kernel cannot tell, the result is an id that no user has.
+// peerOf returns the uid of a Unix socket's peer, using SO_PEERCRED. On error it returns -1, which matches
+// no user.
 func peerOf(c *net.UnixConn) (uid int, known bool) {
 	const nobody = -1
 	uid = nobody

@@ -4,6 +4,6 @@ package httpapi
 
 import "net"
 
-// peerOf cannot identify the user on this system. Here only the file mode protects the socket:
-// the server creates all of its files for its own user.
+// peerOf cannot identify the peer on this platform, so the socket is protected only by its owner-only file
+// mode.
 func peerOf(*net.UnixConn) (uid int, known bool) { return 0, false }

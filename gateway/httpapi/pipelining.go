@@ -6,15 +6,14 @@ import "github.com/valyala/fasthttp"
 // report: a request line that ends in a bare line feed, and trailing data. fasthttp might parse
 // trailing data as a second request that a proxy has never seen.
 type requestInspector struct {
-	bytes int // all received bytes
-	line  int // bytes of the first line and of the empty lines before it
+	bytes int // total bytes received
+	line  int // length of the request line, including leading empty lines
 	last  byte
 	text  bool // the current line is not empty
-	ended bool // the first line is complete
-	bare  bool // a line feed had no carriage return before it
+	ended bool // the request line is complete
+	bare  bool // an LF appeared without a preceding CR
 }
 
-// inspect inspects received bytes.
 func (i *requestInspector) inspect(b []byte) {
 	i.bytes += len(b)
 	for _, c := range b {
@@ -34,10 +33,10 @@ func (i *requestInspector) inspect(b []byte) {
 	}
 }
 
-// alone reports whether nothing was received after the request, and all of the request
-// was read. For a chunked request this is unknown, so the result is false.
+// alone reports whether the request was fully read and no data followed it. It returns false for chunked
+// requests, whose raw length is unknown.
 func (i *requestInspector) alone(r *fasthttp.Request) bool {
-	body := r.Header.ContentLength() // Negative: chunked, or no body.
+	body := r.Header.ContentLength() // Negative if the body is chunked or absent.
 	switch {
 	case body == chunkedLength, body > 0 && r.IsBodyStream():
 		return false
@@ -48,10 +47,9 @@ func (i *requestInspector) alone(r *fasthttp.Request) bool {
 // chunkedLength is fasthttp's content length for a body with a Transfer-Encoding.
 const chunkedLength = -1
 
-// withoutPipelining handles only one request at a time. If anything else was received, or is still
-// to come, it closes the connection after the response. So a request that was smuggled in
-// behind another one is never read. Browsers and proxies wait for a response before they
-// send the next request; other clients have to send it again.
+// withoutPipelining disables HTTP pipelining, so that a smuggled request is never read. It closes the
+// connection after the response if extra data arrived or the body was not fully read. Browsers and proxies
+// do not pipeline. Clients that do must resend their remaining requests.
 func withoutPipelining(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		next(ctx)

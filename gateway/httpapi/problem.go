@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"math"
 	"strconv"
@@ -12,39 +11,33 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/gateway/wire"
 )
 
-// retryAfter is the default of the header field Retry-After. 1 s: most overloads are over
-// by then, and if not, the next response says so again.
+// retryAfter is the default Retry-After delay. Most overloads clear within this time.
 const retryAfter = time.Second
 
-// A problem is the response to a refused request, as defined by RFC 9457. The fields
-// without a JSON name become header fields.
+// A problem is an RFC 9457 error response. Its exported fields form the JSON body.
 type problem struct {
-	Type     string `json:"type"` // "kith:" and the code
-	Title    string `json:"title"`
-	Status   int    `json:"status"`
-	Detail   string `json:"detail"` // a sentence for users
-	Code     string `json:"code"`
+	Type   string `json:"type"` // "kith:" followed by the error code
+	Title  string `json:"title"`
+	Status int    `json:"status"`
+	wire.ErrorBody
 	Limit    int    `json:"limit,omitempty"`    // the limit that was exceeded
 	Instance string `json:"instance,omitempty"` // identifies this response in the log
 
+	err        *entity.Error
 	retryAfter time.Duration
-	allow      string // the HTTP methods of the resource
+	allow      string // the value of Allow
 	challenge  string // the value of WWW-Authenticate
-	param      string // in the AI API: the field of the request that is wrong
-	final      bool   // in the AI API: clients must not try again, whatever the status suggests
+	param      string // AI API only: name of the invalid request field
+	final      bool   // AI API only: tells clients not to retry, regardless of the status
 	hangUp     bool   // close the connection: the data after the request cannot be trusted
-}
-
-// refuse returns the problem for an entity.Code, with the status of that code.
-func refuse(c entity.Code, format string, args ...any) *problem {
-	return refusal(entity.Errorf(c, format, args...))
 }
 
 // refusal returns the problem for an entity.Error.
 func refusal(e *entity.Error) *problem {
-	p := newProblem(e.Code.HTTP(), e.Code.String(), e.Msg)
+	p := newProblem(e.Code.HTTP(), e)
 	if e.Code == entity.Exhausted || e.Code == entity.Overloaded || e.Code == entity.Unknown {
 		p.retryAfter = retryAfter
 	}
@@ -54,19 +47,15 @@ func refusal(e *entity.Error) *problem {
 	return p
 }
 
-// unsupported returns a problem with the use of HTTP. They all have the same entity.Code,
-// but each has its own HTTP status.
-func unsupported(status int, format string, args ...any) *problem {
-	return newProblem(status, entity.Unsupported.String(), fmt.Sprintf(format, args...))
-}
-
-func newProblem(status int, code, sentence string) *problem {
+// newProblem is like refusal, but uses the given HTTP status and sets no headers.
+func newProblem(status int, e *entity.Error) *problem {
 	return &problem{
-		Type: "kith:" + code, Title: fasthttp.StatusMessage(status), Status: status, Detail: sentence, Code: code,
+		Type: "kith:" + e.Code.String(), Title: fasthttp.StatusMessage(status), Status: status,
+		ErrorBody: wire.NewErrorBody(e), err: e,
 	}
 }
 
-// write replaces the response with p. Header fields stay.
+// write replaces the response's status and body with p. Existing headers are kept.
 func (p *problem) write(ctx *fasthttp.RequestCtx) {
 	h := &ctx.Response.Header
 	if p.retryAfter > 0 {
@@ -83,20 +72,19 @@ func (p *problem) write(ctx *fasthttp.RequestCtx) {
 	}
 	body, err := json.Marshal(p)
 	if err != nil {
-		panic(err) // Not possible: p has only strings and numbers.
+		panic(err) // Marshaling strings and numbers cannot fail.
 	}
 	ctx.SetStatusCode(p.Status)
 	ctx.SetContentType("application/problem+json")
 	ctx.SetBody(body)
 }
 
-// log logs a problem without any content of the request. Only problems of the server are
-// warnings. All others are debug messages, so that clients cannot fill the disk with
-// them.
+// log logs a problem without any request content. Server failures are warnings. Everything else is logged
+// at debug level, so that clients cannot flood the log.
 func (p *problem) log(log *slog.Logger, method string) {
 	level := slog.LevelDebug
 	if p.Status == fasthttp.StatusInternalServerError || p.Status == fasthttp.StatusGatewayTimeout {
 		level = slog.LevelWarn
 	}
-	log.Log(context.Background(), level, "http request refused", "method", method, "status", p.Status, "code", p.Code, "instance", p.Instance)
+	log.Log(context.Background(), level, "http request failed", "method", method, "status", p.Status, "code", p.Code, "reason", p.Reason, "instance", p.Instance)
 }

@@ -11,12 +11,13 @@ import (
 	"kith/internal/service/publicpages"
 )
 
-// addProcessors adds the page with the processors of a tenant: of the one that the query names, or else of the only one with this host name.
+// addProcessors registers the page that lists a tenant's data processors. The tenant is selected by the
+// tenant query parameter, or else by the host name if that is unambiguous.
 func (s *Server) addProcessors(sites func() []Site, register func(entity.Tenant) processors.Register) {
 	passers := ratelimit.NewBuckets[visitorKey]()
 	s.addRoute(processors.Path, "processors", func(x *exchange) *problem {
 		if wait := passers.Take(visitorKey{address: ratelimit.SiteOf(s.client(x))}, pageRate, s.now()); wait > 0 {
-			return tooManyRequests(wait, "there are too many requests from this address")
+			return tooManyRequests(wait)
 		}
 		query := x.ctx.QueryArgs()
 		tenant, found := s.tenant(string(query.Peek("tenant")))

@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"net/netip"
 
-	"kith/actors/entity"
 	"kith/gateway/ratelimit"
 )
 
-// withClientLimit counts a request from a trusted proxy for the address of its client. The
-// proxy's connections cannot be counted that way, because they are used for many clients.
+// withClientLimit limits the concurrent requests per client IP address behind a trusted proxy. Connection
+// limits cannot do this, because clients share the proxy's connections.
 func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		c := x.ctx.Conn().(*conn)
@@ -18,7 +17,7 @@ func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 		}
 		address := ratelimit.AddressOf(s.client(x))
 		if !c.listener.addresses.Take(address) {
-			p := refuse(entity.Exhausted, "there are too many simultaneous requests from this address; at most %d are allowed", s.cfg.MaxConnsPerIP)
+			p := refusal(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
 			p.Limit = s.cfg.MaxConnsPerIP
 			return p
 		}
@@ -27,7 +26,7 @@ func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 	}
 }
 
-// client returns the address of the client, or the zero Addr if a proxy does not say it.
+// client returns the client's IP address, or the zero Addr if a trusted proxy did not report it.
 func (s *Server) client(x *exchange) netip.Addr {
 	if c := x.ctx.Conn().(*conn); !c.proxied {
 		return ratelimit.PeerOf(c.RemoteAddr())

@@ -21,29 +21,32 @@ import (
 	"kith/internal/service/publicpages"
 )
 
-// Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their images.
-// /t/ lists them.
+// Public tribes have web pages that require no account. /t/ lists the tribes, /t/<id> shows a tribe, and
+// /t/<id>/<seq> shows a post. Images are served at the page's path followed by /<ref>.
 
-// A Site is a tenant as the open web knows it.
+// A Site associates a tenant with its public URL.
 type Site struct {
 	Tenant entity.Tenant
-	URL    string // where its people open the web client
+	URL    string // base URL of the tenant's web client
 }
 
 func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
 
 const (
-	// publicPagePolicy lets such a page have its stylesheet and its images, and nothing else.
+	// publicPagePolicy is the Content-Security-Policy for public pages. It allows only same-origin
+	// stylesheets and images.
 	publicPagePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-	// robots keeps crawlers away from all but these pages.
+	// robots is the content of robots.txt. It restricts crawlers to public content.
 	robots = "User-agent: *\nAllow: " + publicpages.Prefix + "\nAllow: " + publicpages.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
-	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
+	// maxSites limits the number of tenants searched for a page. Additional tenants need their own host
+	// names.
 	maxSites = 16
-	// maxPublicImageBytes bounds an image on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
+	// maxPublicImageBytes limits the size of an image on a public page. It fits the worst-case thumbnail,
+	// 6.6 MB of noise with an alpha channel.
 	maxPublicImageBytes = 7 << 20
 )
 
-// The rates of one address. An album has 60 images on a page.
+// Rate limits per IP address. The image limit is higher because an album page shows 60 images.
 var (
 	pageRate  = ratelimit.Rate{Each: time.Second, Burst: 30}
 	imageRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
@@ -55,7 +58,7 @@ type visitorKey struct {
 	image   bool
 }
 
-// addPublicPages adds the routes of these pages. client says whether the web client is served, too.
+// addPublicPages registers the routes for public pages. client is true if the web client is also served.
 func (s *Server) addPublicPages(sites func() []Site, client bool) {
 	passers := ratelimit.NewBuckets[visitorKey]()
 	serve := func(x *exchange) *problem {
@@ -65,7 +68,7 @@ func (s *Server) addPublicPages(sites func() []Site, client bool) {
 			rate = imageRate
 		}
 		if wait := passers.Take(who, rate, s.now()); wait > 0 {
-			return tooManyRequests(wait, "there are too many requests from this address")
+			return tooManyRequests(wait)
 		}
 		if !ok {
 			return x.pageNotFound()
@@ -87,7 +90,8 @@ func (s *Server) addPublicPages(sites func() []Site, client bool) {
 	}, fasthttp.MethodGet, fasthttp.MethodHead)
 }
 
-// parsePublicPath reads a path. Each page has only one. The list of tribes and the sitemap have an empty place.
+// parsePublicPath parses the path of a public page or image, accepting only its canonical form. place is
+// empty for the tribe list and the sitemap.
 func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
 	if place = (&pb.FilePlace{}); path == publicpages.Prefix || path == publicpages.SitemapPath {
 		return place, true
@@ -107,7 +111,8 @@ func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
 	return place, true
 }
 
-// sitesAt returns the tenants that have a host name, or all if none has. The id of a tribe then says whose it is.
+// sitesAt returns up to maxSites sites that match host. If none match, all sites are candidates, and the
+// tribe id determines the tenant.
 func sitesAt(all []Site, host string) []Site {
 	there := slices.DeleteFunc(slices.Clone(all), func(s Site) bool {
 		u, err := url.Parse(s.URL)
@@ -119,9 +124,9 @@ func sitesAt(all []Site, host string) []Site {
 	return there[:min(len(there), maxSites)]
 }
 
-// servePublic responds with a page or an image of the first tenant that has it.
+// servePublic serves a page or image from the first of sites where it exists.
 func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
-	from := ratelimit.SiteOf(s.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
+	from := ratelimit.SiteOf(s.client(x)).Addr() // Group by network, so that using many addresses gains no extra transfer slots.
 	for _, site := range sites {
 		var p *problem
 		if x.caller, x.place = ratelimit.AnonymousCaller(site.Tenant, from), place; place.Ref != "" {
@@ -149,9 +154,9 @@ func (s *Server) servePublicPage(x *exchange, pageReq *publicpages.Request) *pro
 			return reply, nil
 		}
 		if failed.Status == fasthttp.StatusNotFound {
-			return nil, entity.Errorf(entity.NotFound, "%s", failed.Detail)
+			return nil, errPublicPageNotFound
 		}
-		return nil, entity.Errorf(entity.Internal, "%s", failed.Detail)
+		return nil, entity.ErrInternal
 	}
 	write, kind := pageReq.Page, pageTypes[".html"]
 	if string(x.ctx.URI().PathOriginal()) == publicpages.SitemapPath {
@@ -172,32 +177,33 @@ func (s *Server) servePublicPage(x *exchange, pageReq *publicpages.Request) *pro
 	return nil
 }
 
-// servePublicImage responds with a thumbnail. An image that has none stands in for it, unless it is larger than any thumbnail.
-// Videos and documents are for people with an account.
+// servePublicImage serves an image's thumbnail. If there is none, it serves the original, up to
+// maxPublicImageBytes. Videos and documents require an account.
 func (s *Server) servePublicImage(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok || s.files == nil {
-		return refuse(entity.NotFound, "there is no such picture")
+		return refusal(errPublicPageNotFound)
 	}
 	f, err := s.files.Find(x.caller, x.place, size)
 	switch {
 	case err != nil:
 		return fileRefusal(err)
 	case f.Kind != pb.FileMetadata_IMAGE || f.Bytes > maxPublicImageBytes:
-		return refuse(entity.NotFound, "there is no such picture")
+		return refusal(errPublicPageNotFound)
 	case x.unchanged(x.fileETag(size)):
 		return nil
 	}
 	return s.sendFile(x, f, size)
 }
 
-// unchanged reports whether the browser has the response already. It has to ask each time, because a post may get fewer readers.
+// unchanged reports whether the client's cached response is current. Clients must revalidate every time,
+// because a post may stop being public.
 func (x *exchange) unchanged(tag string) bool {
 	x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-cache")
 	return x.matchETag(tag)
 }
 
-// pageNotFound is the response for all that is not on the web. It does not depend on the reason.
+// pageNotFound writes the 404 page, which is identical for missing and private content.
 func (x *exchange) pageNotFound() *problem {
 	x.html()
 	x.ctx.SetStatusCode(fasthttp.StatusNotFound)
@@ -213,7 +219,7 @@ func (x *exchange) html() {
 	h.Add(fasthttp.HeaderVary, "Accept-Encoding, Accept-Language")
 }
 
-// language returns the one that Accept-Language prefers.
+// language returns the supported language that best matches Accept-Language.
 func (x *exchange) language() *publicpages.Language {
 	best, most := publicpages.Languages[0], 0.0
 	for item := range strings.SplitSeq(x.header(fasthttp.HeaderAcceptLanguage), ",") {

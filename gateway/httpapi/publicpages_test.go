@@ -21,7 +21,7 @@ func TestPublicPages_RateLimitIsPerNetwork(t *testing.T) {
 	}
 	fx.listen(t, ln)
 	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) {
-		done(entity.Result{Err: entity.Errorf(entity.NotFound, "there is no such tribe")})
+		done(entity.Result{Err: &entity.Error{Code: entity.NotFound, Msg: "there is no such tribe"}})
 	})
 	for _, from := range []string{"2001:db8:1:1::1", "2001:db8:1:2::1", "2001:db8:2:1::1"} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+fx.addr+"/t/5", nil)

@@ -3,32 +3,32 @@ package httpapi
 import (
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
 
-// withRateLimit applies the request limit of the tenant's policy. It counts HTTP and WebSocket
-// requests of a user together.
+// withRateLimit applies the tenant's per-user rate limit, which HTTP and WebSocket requests share.
 func (s *Server) withRateLimit(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		p := s.policy(x.caller.Tenant)
 		if p == nil {
-			return refuse(entity.Unauthorized, "this server does not serve the token's tenant")
+			return refusal(auth.ErrTokenTenantUnknown)
 		}
 		wait := s.take(x, p)
 		if wait == 0 {
 			return next(x)
 		}
 		most := ratelimit.PerMinute(ratelimit.UserOf(x.caller), p)
-		refusal := refuse(entity.Exhausted, "there are too many requests; at most %d per minute are allowed", most)
+		refusal := refusal(errHTTPRateLimited.With(most))
 		refusal.Limit, refusal.retryAfter = most, wait
 		return refusal
 	}
 }
 
-// take counts a request, or returns how long it has to wait. A token that was refused costs its user
-// nothing more, because they have no way to stop whoever has it. Nor does a link.
+// take charges a request to its rate limit bucket. It returns zero if the request is allowed, or else the
+// time to wait. File links and previously rejected tokens use separate buckets, because the user cannot
+// stop others from using them.
 func (s *Server) take(x *exchange, p *policy.Policy) time.Duration {
 	if x.byLink {
 		return s.requests.TakeForLink(x.caller, x.place.Ref, p, s.now())

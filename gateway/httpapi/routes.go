@@ -13,21 +13,21 @@ import (
 	"kith/gateway/wire"
 )
 
-// methodPath is the beginning of the path of every method. The method's name follows.
+// methodPath is the path prefix of all API methods.
 const methodPath = "/v1/"
 
 // A route handles the requests for one path.
 type route struct {
-	name    string   // in metrics and logs
+	name    string   // label in metrics and logs
 	verbs   []string // the allowed HTTP methods, besides OPTIONS
 	serve   handlerFunc
-	below   bool        // it also has the paths with one more part
-	options [][2]string // header fields of the response to OPTIONS
-	ai      bool        // it belongs to the AI API, which has larger bodies, and errors in its own form
+	below   bool        // also match paths with one additional segment
+	options [][2]string // headers of the OPTIONS response
+	ai      bool        // use the AI API's body size limit and error format
 	latency prometheus.Observer
 
 	method    *entity.Method               // nil for a page
-	requestID protoreflect.FieldDescriptor // nil if the request has none
+	requestID protoreflect.FieldDescriptor // nil if the method takes no request_id
 }
 
 // addRoutes adds a route for each method that clients may call, and for the pages.
@@ -48,7 +48,7 @@ func (s *Server) addRoutes() {
 	})
 	s.addPage(methodPath, "methods", "application/json", func() []byte { return listPage(Describe(s.registry.PublicMethods())) })
 	s.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
-		return unsupported(fasthttp.StatusUpgradeRequired, "this path is for WebSockets; %s", wire.ProxyAdvice)
+		return newProblem(fasthttp.StatusUpgradeRequired, errUpgradeRequired)
 	}, fasthttp.MethodGet)
 	s.notFound = &route{name: "none", latency: s.metrics.latency.WithLabelValues("none")}
 }
@@ -59,7 +59,8 @@ func (s *Server) addRoute(path, name string, serve handlerFunc, verbs ...string)
 	return r
 }
 
-// rulesAt returns a method whose rules apply at a path. Errors name the path, and so does the security log of somebody as whom a key acts.
+// rulesAt returns a copy of method renamed to path. A route uses it to inherit the method's access rules,
+// while errors and the user's security log show the path.
 func (s *Server) rulesAt(path, method string) *entity.Method {
 	rules := *s.registry.ByName(method)
 	rules.Name = path
@@ -82,7 +83,7 @@ type MethodList struct {
 	Methods  []MethodInfo           `json:"methods"`
 	Types    map[string][]FieldInfo `json:"types"` // the message types of fields
 	Enums    map[string][]string    `json:"enums"`
-	Contract uint32                 `json:"contract"` // the newest contract of the server; see MethodInfo.Since
+	Contract uint32                 `json:"contract"` // the server's latest API contract version; see MethodInfo.Since
 }
 
 // A MethodInfo describes one method.
@@ -90,24 +91,24 @@ type MethodInfo struct {
 	Name    string      `json:"name"`
 	Path    string      `json:"path"`
 	Kind    string      `json:"kind"`  // "command" or "query"
-	On      string      `json:"on"`    // the kind of entity that handles it, or "gateway": over HTTP only
-	Since   uint32      `json:"since"` // the contract that introduced it
+	On      string      `json:"on"`    // the entity kind that handles the method, or "gateway" if it is HTTP-only
+	Since   uint32      `json:"since"` // the contract version that introduced the method
 	Request []FieldInfo `json:"request"`
 
-	Open     bool   `json:"open,omitempty"`      // it needs no token
-	AsUser   string `json:"as_user,omitempty"`   // the scope with which a server key calls it as a user
-	AsTenant string `json:"as_tenant,omitempty"` // and as the tenant
+	Open     bool   `json:"open,omitempty"`      // no token is required
+	AsUser   string `json:"as_user,omitempty"`   // scope that a server key needs to call the method as a user
+	AsTenant string `json:"as_tenant,omitempty"` // scope that a server key needs to call the method as the tenant
 }
 
-// A FieldInfo describes a field of a request or of a message in one.
+// A FieldInfo describes a field of a request or of a nested message.
 type FieldInfo struct {
 	Name     string `json:"name"`
 	Type     string `json:"type"`
 	Repeated bool   `json:"repeated,omitempty"`
-	OneOf    string `json:"one_of,omitempty"` // only one of the fields with the same name here may be set
+	OneOf    string `json:"one_of,omitempty"` // name of the oneof group, in which at most one field may be set
 }
 
-// Describe describes methods.
+// Describe returns the schema of methods, including the types and enums that their requests use.
 func Describe(methods []*entity.Method) MethodList {
 	all := MethodList{Contract: entity.Contract, Methods: []MethodInfo{}, Types: map[string][]FieldInfo{}, Enums: map[string][]string{}}
 	for _, m := range methods {
@@ -130,11 +131,11 @@ func Describe(methods []*entity.Method) MethodList {
 	return all
 }
 
-// listPage encodes a MethodList as JSON that is easy to read.
+// listPage encodes a MethodList as indented JSON.
 func listPage(l MethodList) []byte {
 	b, err := json.MarshalIndent(l, "", "  ")
 	if err != nil {
-		panic(err) // Not possible: l has only strings, booleans and numbers.
+		panic(err) // A MethodList always marshals.
 	}
 	return append(b, '\n')
 }
@@ -152,7 +153,7 @@ func (l *MethodList) fields(message protoreflect.MessageDescriptor) []FieldInfo 
 		case protoreflect.MessageKind:
 			field.Type = typeName(f.Message())
 			if _, known := l.Types[field.Type]; !known {
-				l.Types[field.Type] = nil // First, so that a recursive type does not recurse forever.
+				l.Types[field.Type] = nil // The placeholder stops infinite recursion on recursive types.
 				l.Types[field.Type] = l.fields(f.Message())
 			}
 		case protoreflect.EnumKind:
@@ -164,7 +165,8 @@ func (l *MethodList) fields(message protoreflect.MessageDescriptor) []FieldInfo 
 	return fields
 }
 
-// typeName includes the message in which a type is declared: two of them may each have a Rule.
+// typeName returns a type's name without its package. Nested types keep their parent's name, which makes
+// them unique.
 func typeName(d protoreflect.Descriptor) string {
 	return string(d.FullName()[len(d.ParentFile().Package())+1:])
 }

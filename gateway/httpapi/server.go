@@ -25,28 +25,28 @@ import (
 	"kith/internal/service/files"
 )
 
-// Deps are the dependencies of a Server. All of them but those from Page on are required.
+// Deps contains the dependencies of a Server. Page and the fields after it are optional.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter invoke.Submitter
 	Handler   Handler                                 // for the services that are not in Handlers
-	Tenant    func(name string) (entity.Tenant, bool) // for server keys
-	Tokens    Verifier                                // cached: it is called for every request
-	Policy    func(entity.Tenant) *policy.Policy      // nil for a tenant that is not served
+	Tenant    func(name string) (entity.Tenant, bool) // resolves the tenant name in a server key
+	Tokens    Verifier                                // called on every request, so it should cache
+	Policy    func(entity.Tenant) *policy.Policy      // returns nil for an unknown tenant
 	Requests  *ratelimit.Requests                     // shared with WebSocket sessions
-	SignOuts  func(entity.Caller) uint32              // changes each time that a device of the caller's user is signed out
-	Now       func() time.Time                        // for the request limits
+	SignOuts  func(entity.Caller) uint32              // returns a counter that changes whenever one of the user's devices is signed out
+	Now       func() time.Time                        // clock for rate limits
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
-	Page      fs.FS          // the files of the web client, by path; nil: there is none
-	Exporter  Exporter       // nil: people cannot download their data
-	Docs      Docs           // nil: there is no documentation
-	Files     *files.Service // nil: there are no files
-	Sites     func() []Site  // nil: public tribes have no pages
-	AI        AI             // nil: there is no AI API
+	Page      fs.FS          // web client files; nil disables the web client
+	Exporter  Exporter       // nil disables data export downloads
+	Docs      Docs           // nil disables the documentation
+	Files     *files.Service // nil disables uploads and downloads
+	Sites     func() []Site  // nil disables public pages
+	AI        AI             // nil disables the AI API
 
-	Handlers   map[string]Handler                      // by the name of the service that each answers
-	Processors func(entity.Tenant) processors.Register // for its page, which needs Sites; nil: there is none
+	Handlers   map[string]Handler                      // keyed by service name
+	Processors func(entity.Tenant) processors.Register // requires Sites; nil disables the data processors page
 }
 
 // Server serves the public HTTP API.
@@ -63,8 +63,8 @@ type Server struct {
 	now       func() time.Time
 	log       *slog.Logger
 
-	connect       *entity.Method                         // Devices.Connect
-	registrations *ratelimit.Cache[device, registration] // the registered devices
+	connect       *entity.Method // Devices.Connect
+	registrations *ratelimit.Cache[device, registration]
 	signOuts      func(entity.Caller) uint32
 	metrics       *metrics
 	routes        map[string]*route // by path
@@ -75,14 +75,14 @@ type Server struct {
 	redirects     sync.Map // *route by path; see Redirect
 	docs          Docs
 	documents     sync.Map // *route by path; see docsRoute
-	publicPages   *route   // for all paths below its own; nil: there is none
+	publicPages   *route   // serves all paths under publicpages.Prefix; nil if disabled
 	notFound      *route   // for requests that match no route
 	aiRequests    aiRequests
 	chain         handlerFunc
 	base          *baseServer
 }
 
-// New returns a Server with the limits of cfg. It listens when Serve is called.
+// New validates cfg and returns a Server. Call Serve to start it.
 func New(cfg Config, deps Deps) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 		requests: deps.Requests, registrations: ratelimit.NewCache[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if s.connect == nil {
-		return nil, fmt.Errorf("no feature has the method %s, which registers users", connectName)
+		return nil, fmt.Errorf("no feature provides the method %s, which registers users", connectName)
 	}
 	m, err := newMetrics(deps.Metrics)
 	if err != nil {
@@ -125,7 +125,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	}
 	if deps.Page != nil {
 		if err := s.addStaticFiles(deps.Page); err != nil {
-			return nil, fmt.Errorf("load the files of the web client: %w", err)
+			return nil, fmt.Errorf("load web client files: %w", err)
 		}
 	}
 	s.chain = s.withMetrics(s.withProblems(s.withRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withClientLimit(s.withCORS(s.dispatch))))))))
@@ -133,27 +133,25 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	return s, nil
 }
 
-// settings returns the settings of fasthttp. Its own limit of connections is far above
-// that of our listener, so it has no effect.
+// settings returns the fasthttp configuration. It leaves fasthttp's connection limit at the default,
+// because listener enforces a much lower one.
 func (s *Server) settings() *fasthttp.Server {
 	srv := settings(s.cfg.HeaderTimeout, s.cfg.IdleTimeout, s.cfg.WriteTimeout)
 	srv.Handler = s.serve
 	srv.ErrorHandler = s.serveMalformed
 	srv.ReadBufferSize = s.cfg.MaxHeaderBytes
-	// Bodies are read by withBody. fasthttp insists on reading at least one byte of a
-	// body before that.
+	// Stream bodies so that withBody can read them. fasthttp always prefetches at least one byte.
 	srv.StreamRequestBody, srv.MaxRequestBodySize = true, 1
 	return srv
 }
 
-// serve answers a request that fasthttp could parse.
 func (s *Server) serve(ctx *fasthttp.RequestCtx) {
 	defer s.recoverPanic(ctx)
 	s.chain(&exchange{ctx: ctx, route: s.notFound})
 }
 
-// serveMalformed answers a request that fasthttp could not parse. It closes the connection, because
-// nobody can tell where the next request begins.
+// serveMalformed responds to a request that fasthttp could not parse. The connection is closed, because
+// the start of the next request is unknown.
 func (s *Server) serveMalformed(ctx *fasthttp.RequestCtx, err error) {
 	defer s.recoverPanic(ctx)
 	var small *fasthttp.ErrSmallBuffer
@@ -162,19 +160,18 @@ func (s *Server) serveMalformed(ctx *fasthttp.RequestCtx, err error) {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		p = requestTimeout()
 	case errors.As(err, &small):
-		p = newProblem(fasthttp.StatusRequestHeaderFieldsTooLarge, entity.TooLarge.String(),
-			fmt.Sprintf("the header may have at most %d bytes", s.cfg.MaxHeaderBytes))
+		p = newProblem(fasthttp.StatusRequestHeaderFieldsTooLarge, errHeadersTooLarge.With(s.cfg.MaxHeaderBytes))
 		p.Limit = s.cfg.MaxHeaderBytes
 	default:
-		p = refuse(entity.Invalid, "this is not a valid HTTP request")
+		p = refusal(errMalformedHTTP)
 	}
 	p.hangUp = p.Status != fasthttp.StatusRequestTimeout // After a timeout there is nothing to drain.
 	x := &exchange{ctx: ctx, route: s.notFound}
 	s.withMetrics(s.withProblems(s.withHeaders(func(*exchange) *problem { return p })))(x)
 }
 
-// recoverPanic is deferred. It recovers from panics outside of the handlers, and closes the
-// connection. Panics in handlers are handled by withRecovery.
+// recoverPanic handles panics that occur outside withRecovery, and closes the connection. It must be
+// deferred.
 func (s *Server) recoverPanic(ctx *fasthttp.RequestCtx) {
 	if r := recover(); r != nil {
 		s.logPanic("none", r)
@@ -191,14 +188,13 @@ func (s *Server) logPanic(method string, r any) {
 	s.metrics.panics.Inc()
 }
 
-// Serve serves the connections of ln until Shutdown. It returns an error if ln fails
-// permanently.
+// Serve accepts connections on ln until Shutdown is called. It returns an error if ln fails permanently.
 func (s *Server) Serve(ln net.Listener) error { return s.base.serve(ln) }
 
-// Shutdown accepts no more connections and waits for the requests in progress. When ctx
-// ends, it closes the connections that are still open and returns an error.
-// Answers of models are ended at once, because they may take half an hour.
+// Shutdown stops accepting connections and waits for in-flight requests. If ctx is done first, it closes
+// the remaining connections and returns an error. AI requests are canceled immediately, because they can
+// run for 30 minutes.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.aiRequests.end(entity.Errorf(entity.Overloaded, "the server is stopping; try again"))
+	s.aiRequests.end(entity.ErrServerStopping)
 	return s.base.shutdown(ctx)
 }

@@ -14,39 +14,38 @@ import (
 )
 
 const (
-	// indexFile is the page itself, which is served at /.
+	// indexFile is the file served at /.
 	indexFile = "index.html"
 
-	// hashedFiles is the folder of the files whose names contain a hash of their content.
+	// hashedFiles is the directory of assets whose names include a content hash.
 	hashedFiles = "assets/"
 
-	// cacheForever is the Cache-Control of these files. A file with other content has another name.
+	// cacheForever is the Cache-Control value for content-hashed assets.
 	cacheForever = "public, max-age=31536000, immutable"
 
-	// brotliLevel is the compression level. A browser waits while a file is compressed. 6: the
-	// largest file takes 35 ms. Level 11 makes it 8 % smaller, but takes 3 s.
+	// brotliLevel favors speed, because files are compressed during their first request. The largest file
+	// takes 35 ms. Level 11 would save 8% but take 3 seconds.
 	brotliLevel = 6
 )
 
-// pagePolicy is the content security policy of the page. Even if a message contains a script,
-// the browser runs only scripts from this server, and sends data only to it. 'self' includes
-// WebSockets.
+// pagePolicy is the web client's Content-Security-Policy. It mitigates XSS by allowing only same-origin
+// scripts and connections, including WebSockets.
 const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; " +
 	"media-src 'self' blob:; connect-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; " +
 	"form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// pageHeaders are the header fields of all files of the page. They turn off the browser
-// features that the page does not use, so that an attacker cannot use them either.
+// pageHeaders are sent with every static file. They disable unused browser features to reduce the attack
+// surface.
 var pageHeaders = [][2]string{
 	{"Content-Security-Policy", pagePolicy},
-	{"Cross-Origin-Opener-Policy", "same-origin"}, // A site that has opened the page cannot go on steering it.
+	{"Cross-Origin-Opener-Policy", "same-origin"}, // Prevents the opener from controlling this window.
 	{"Referrer-Policy", "no-referrer"},
 	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(self), microphone=(self), payment=(), usb=()"},
 	{"Vary", "Accept-Encoding"},
 }
 
-// pageTypes are the media types by file name. The types that the operating system provides
-// differ between machines.
+// pageTypes maps file extensions to media types. The system's MIME table is not used, because it varies
+// between machines.
 var pageTypes = map[string]string{
 	".css":         "text/css; charset=utf-8",
 	".html":        "text/html; charset=utf-8",
@@ -70,7 +69,7 @@ type staticFile struct {
 	kind, cache string
 	tag         func() string
 	plain       []byte
-	codings     []coding // the best first
+	codings     []coding // in order of preference
 }
 
 // A coding is a compressed form of a file.
@@ -79,14 +78,14 @@ type coding struct {
 	body func() []byte
 }
 
-// addStaticFiles adds a route for each file of the page.
+// addStaticFiles registers a route for each file of the web client.
 func (s *Server) addStaticFiles(files fs.FS) error {
 	return walkPage(files, func(name string, serve func(*exchange) *problem) {
 		s.addRoute("/"+name, "page", serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	})
 }
 
-// walkPage calls add with the handler of each file of a page. The name of the page itself is empty.
+// walkPage calls add with the name and handler of each file. The name is empty for indexFile.
 func walkPage(files fs.FS, add func(name string, serve func(*exchange) *problem)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -104,7 +103,8 @@ func walkPage(files fs.FS, add func(name string, serve func(*exchange) *problem)
 	})
 }
 
-// serveLazily returns the handler of a file, which is read at the first request. Reading copies an embedded file to the heap.
+// serveLazily returns a handler that loads a file on its first request. This saves memory, because reading
+// an embedded file copies it to the heap.
 func serveLazily(files fs.FS, name string) func(*exchange) *problem {
 	load := sync.OnceValues(func() (*staticFile, error) {
 		body, err := fs.ReadFile(files, name)
@@ -117,7 +117,7 @@ func serveLazily(files fs.FS, name string) func(*exchange) *problem {
 	return func(x *exchange) *problem {
 		f, err := load()
 		if err != nil {
-			return refuse(entity.Internal, "the file cannot be read")
+			return refusal(entity.ErrInternal)
 		}
 		return f.serve(x)
 	}
@@ -157,13 +157,13 @@ func (f *staticFile) serve(x *exchange) *problem {
 	return nil
 }
 
-// etagOf returns the ETag of a body.
+// etagOf returns a weak ETag derived from body's hash.
 func etagOf(body []byte) string {
 	sum := sha256.Sum256(body)
 	return fmt.Sprintf(`W/"%x"`, sum[:8])
 }
 
-// matchETag sets the ETag of the response, and the status 304 if the client has this body already. It reports whether they have.
+// matchETag sets the ETag header. If tag matches If-None-Match, it also sets status 304 and returns true.
 func (x *exchange) matchETag(tag string) bool {
 	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
 	known := strings.Contains(x.header(fasthttp.HeaderIfNoneMatch), tag)
@@ -173,7 +173,7 @@ func (x *exchange) matchETag(tag string) bool {
 	return known
 }
 
-// accepts reports whether Accept-Encoding names a coding.
+// accepts reports whether an Accept-Encoding value allows coding.
 func accepts(accept, coding string) bool {
 	for item := range strings.SplitSeq(accept, ",") {
 		name, parameters, _ := strings.Cut(item, ";")

@@ -32,7 +32,7 @@ func (s *Server) withUpgrade(next handlerFunc) handlerFunc {
 		x.ctx.Hijack(func(net.Conn) { // fasthttp closes the connection when this function returns.
 			c.markBusy()
 			if err := origin.Upgrade(request); err != nil {
-				s.log.Warn("a connection could not be upgraded to a WebSocket", "error", err)
+				s.log.Warn("websocket upgrade failed", "error", err)
 			}
 		})
 		return nil

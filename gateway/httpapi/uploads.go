@@ -20,27 +20,27 @@ import (
 	"kith/internal/service/files"
 )
 
-// Uploads follow tus 1.0.0 (https://tus.io/protocols/resumable-upload). For curl, a POST with a body is
-// enough: the version may be missing, and the length of the body stands for that of the file.
+// Uploads implement tus 1.0.0 (https://tus.io/protocols/resumable-upload). To support a plain POST from
+// curl, Tus-Resumable is optional and Upload-Length defaults to Content-Length.
 const (
 	uploadsPath = methodPath + "uploads"
-	// uploadRules is the method whose rules apply to uploads.
+	// uploadRules is the method whose scopes and requirements apply to uploads.
 	uploadRules = "Files.Begin"
 
 	tusVersion    = "1.0.0"
 	tusExtensions = "creation,creation-with-upload,termination,expiration,checksum"
 	tusType       = "application/offset+octet-stream"
-	// statusChecksum is what tus answers if a piece does not match its checksum.
+	// statusChecksum is the tus status code for a checksum mismatch.
 	statusChecksum = 460
 
-	// stallTimeout is how long a transfer may stand still.
+	// stallTimeout is how long a transfer may make no progress.
 	stallTimeout = 30 * time.Second
-	// minUploadRate bounds the time of a request after that, in bytes per second. 2 KiB: less than the
-	// slowest mobile networks, and who is cut off goes on with the next request.
+	// minUploadRate is the minimum upload speed in bytes per second, enforced after stallTimeout. Even the
+	// slowest mobile networks exceed it, and a disconnected client can resume.
 	minUploadRate = 2 << 10
 )
 
-// addUploads adds the routes for creating an upload, and for each one.
+// addUploads registers the tus routes.
 func (s *Server) addUploads() {
 	guarded := func(next handlerFunc) handlerFunc {
 		return withTusVersion(s.withAuth(s.withRateLimit(s.withRegistration(next))))
@@ -54,13 +54,13 @@ func (s *Server) addUploads() {
 	one.below = true
 }
 
-// withTusVersion refuses other versions of tus.
+// withTusVersion rejects unsupported tus versions.
 func withTusVersion(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		x.ctx.Response.Header.Set("Tus-Resumable", tusVersion)
 		if cmp.Or(x.header("Tus-Resumable"), tusVersion) != tusVersion {
 			x.ctx.Response.Header.Set("Tus-Version", tusVersion)
-			return unsupported(fasthttp.StatusPreconditionFailed, "only version %s of tus is supported", tusVersion)
+			return newProblem(fasthttp.StatusPreconditionFailed, errUnsupportedTusVersion.With(tusVersion))
 		}
 		return next(x)
 	}
@@ -88,11 +88,11 @@ func (s *Server) createUpload(x *exchange) *problem {
 	return nil
 }
 
-// uploadRequest returns what a request says about a new file.
+// uploadRequest parses a new file's size and metadata from the headers and query string.
 func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
 	length, err := strconv.ParseUint(cmp.Or(x.header("Upload-Length"), x.header(fasthttp.HeaderContentLength)), 10, 63)
 	if err != nil || x.header("Upload-Defer-Length") != "" {
-		return nil, refuse(entity.Invalid, "Upload-Length must say how many bytes the file has")
+		return nil, refusal(errInvalidHeader.With("Upload-Length", "must be the file's size in bytes"))
 	}
 	meta := map[string]string{}
 	for key, value := range x.ctx.QueryArgs().All() {
@@ -102,7 +102,7 @@ func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
 		key, encoded, _ := strings.Cut(strings.TrimSpace(pair), " ")
 		value, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
-			return nil, refuse(entity.Invalid, "Upload-Metadata must have pairs of a key and a value in base64")
+			return nil, refusal(errInvalidHeader.With("Upload-Metadata", "must contain pairs of a key and a base64 value"))
 		}
 		meta[key] = string(value)
 	}
@@ -113,7 +113,8 @@ func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
 	}, nil
 }
 
-// upload answers a request about one upload. Some clients can only POST.
+// upload handles HEAD, PATCH and DELETE for an existing upload. Clients that can send only POST use
+// X-HTTP-Method-Override.
 func (s *Server) upload(x *exchange) *problem {
 	verb := string(x.ctx.Method())
 	if verb == fasthttp.MethodPost {
@@ -135,17 +136,17 @@ func (s *Server) upload(x *exchange) *problem {
 	case fasthttp.MethodPatch:
 		offset, err := strconv.ParseUint(x.header("Upload-Offset"), 10, 63)
 		if err != nil {
-			return refuse(entity.Invalid, "Upload-Offset must say where these bytes belong")
+			return refusal(errInvalidHeader.With("Upload-Offset", "must be the byte offset of this chunk"))
 		}
 		if string(x.ctx.Request.Header.ContentType()) != tusType {
-			return unsupported(fasthttp.StatusUnsupportedMediaType, "the Content-Type must be %s", tusType)
+			return newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With(tusType))
 		}
 		return s.writeUpload(x, ref, files.Chunk{Offset: offset})
 	}
-	return refuse(entity.Invalid, "X-HTTP-Method-Override must be HEAD, PATCH or DELETE")
+	return refusal(errInvalidHeader.With("X-HTTP-Method-Override", "must be HEAD, PATCH or DELETE"))
 }
 
-// writeUpload adds the body of a request to an upload.
+// writeUpload appends the request body to an upload.
 func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *problem {
 	c := x.ctx.Conn().(*conn)
 	body := &uploadBody{conn: c, stream: x.ctx.Request.BodyStream(), announced: int64(x.ctx.Request.Header.ContentLength())}
@@ -154,10 +155,10 @@ func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *proble
 	if p := x.checksum(&piece); p != nil {
 		return p
 	}
-	c.markBusy() // The Service limits how many there are.
+	c.markBusy() // Safe because files.Service limits concurrent uploads.
 	u, err := s.files.Write(x.caller, ref, piece)
 	if body.detach(); body.whole {
-		_ = x.ctx.Request.CloseBodyStream() // It cannot fail: the body was read to its end.
+		_ = x.ctx.Request.CloseBodyStream() // Cannot fail once the body is fully read.
 	}
 	x.began = time.Now()
 	if err != nil {
@@ -167,7 +168,7 @@ func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *proble
 	return nil
 }
 
-// checksum reads the field Upload-Checksum.
+// checksum parses the Upload-Checksum header into piece.
 func (x *exchange) checksum(piece *files.Chunk) *problem {
 	algorithm, encoded, _ := strings.Cut(x.header("Upload-Checksum"), " ")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
@@ -178,7 +179,7 @@ func (x *exchange) checksum(piece *files.Chunk) *problem {
 	case algorithm == "sha256" && err == nil:
 		piece.Hash = sha256.New()
 	default:
-		return refuse(entity.Invalid, "Upload-Checksum must be sha1 or sha256, and a sum in base64")
+		return refusal(errInvalidHeader.With("Upload-Checksum", "must be sha1 or sha256, followed by a base64 checksum"))
 	}
 	return nil
 }
@@ -193,7 +194,7 @@ func (x *exchange) setUploadHeaders(u files.Upload) {
 	}
 }
 
-// fileRefusal returns the problem for an error of the Service.
+// fileRefusal converts a files.Service error to a problem.
 func fileRefusal(err error) *problem {
 	p := refusal(entity.Public(err))
 	switch {
@@ -214,8 +215,8 @@ func fileRefusal(err error) *problem {
 // uploadBody reads the body of an upload and enforces a minimum transfer rate.
 type uploadBody struct {
 	conn      *conn
-	stream    io.Reader // nil: there is no body
-	announced int64     // negative: it comes in chunks
+	stream    io.Reader // nil if the request has no body
+	announced int64     // Content-Length, or negative if chunked
 	ctx       context.Context
 	stop      func() bool
 	maxStall  time.Duration
@@ -224,17 +225,17 @@ type uploadBody struct {
 	whole     bool
 }
 
-// until makes reading fail when a context ends.
+// until returns b as a reader that fails once ctx is done.
 func (b *uploadBody) until(ctx context.Context) io.Reader {
 	b.ctx, b.began = ctx, time.Now()
-	b.stop = context.AfterFunc(ctx, func() { _ = b.conn.SetReadDeadline(time.Now()) }) // If that fails, so does Read.
+	b.stop = context.AfterFunc(ctx, func() { _ = b.conn.SetReadDeadline(time.Now()) }) // If this fails, Read fails too.
 	return b
 }
 
-// detach keeps the context from ending the next request of the connection.
+// detach stops watching the context, so that cancellation cannot abort the connection's next request.
 func (b *uploadBody) detach() {
 	if b.stop != nil && !b.stop() {
-		b.whole = false // It may just be doing that, so the connection is not used again.
+		b.whole = false // Cancellation has already fired, so do not reuse the connection.
 	}
 	b.stop = nil
 }
@@ -242,14 +243,15 @@ func (b *uploadBody) detach() {
 // Read implements io.Reader.
 func (b *uploadBody) Read(to []byte) (n int, err error) {
 	timeout := min(b.maxStall, b.maxStall+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
-	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(timeout)), b.ctx.Err()); err != nil { // In this order.
+	// Check the context last, because the new deadline may overwrite one set by cancellation.
+	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(timeout)), b.ctx.Err()); err != nil {
 		return 0, err
 	}
 	if err = io.EOF; b.stream != nil {
 		n, err = b.stream.Read(to)
 	}
 	if b.bytes += int64(n); err == io.EOF {
-		if b.bytes < b.announced { // fasthttp does not notice that.
+		if b.bytes < b.announced { // fasthttp does not detect a truncated body.
 			return n, io.ErrUnexpectedEOF
 		}
 		b.whole = true

@@ -8,8 +8,7 @@ import (
 	"kith/actors/entity"
 )
 
-// Addresses counts the connections of each address, so that one address cannot use up
-// all connections. It is safe for concurrent use.
+// Addresses limits the number of open connections per IP address. It is safe for concurrent use.
 type Addresses struct {
 	limit int // connections allowed per address
 
@@ -17,13 +16,13 @@ type Addresses struct {
 	open map[netip.Prefix]int
 }
 
-// NewAddresses returns Addresses that allow most connections per address.
+// NewAddresses returns an Addresses with the given per-address limit.
 func NewAddresses(most int) *Addresses {
 	return &Addresses{limit: most, open: map[netip.Prefix]int{}}
 }
 
-// Take counts a new connection of an address, and reports whether it is allowed. A
-// connection without an address is always allowed.
+// Take reserves a connection slot for p and reports whether it succeeded. It always succeeds for the zero
+// Prefix.
 func (a *Addresses) Take(p netip.Prefix) bool {
 	if !p.IsValid() {
 		return true
@@ -37,7 +36,7 @@ func (a *Addresses) Take(p netip.Prefix) bool {
 	return true
 }
 
-// Release removes a connection that Take counted.
+// Release frees a slot reserved by Take.
 func (a *Addresses) Release(p netip.Prefix) {
 	if !p.IsValid() {
 		return
@@ -58,9 +57,8 @@ func PeerOf(peer net.Addr) netip.Addr {
 	return tcp.AddrPort().Addr().Unmap().WithZone("")
 }
 
-// AddressOf returns the network by which connections of an IP address are counted: the
-// address itself for IPv4, the /64 network for IPv6, because one customer usually has the
-// whole network. It returns the zero Prefix for the zero Addr.
+// AddressOf returns the rate limit key for ip: the address itself for IPv4, or its /64 network for IPv6,
+// since one customer usually controls a whole /64. It returns the zero Prefix for the zero Addr.
 func AddressOf(ip netip.Addr) netip.Prefix {
 	if !ip.IsValid() {
 		return netip.Prefix{}
@@ -72,14 +70,15 @@ func AddressOf(ip netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(ip, bits).Masked()
 }
 
-// SiteOf is like AddressOf, but returns the largest IPv6 network that one customer usually has.
+// SiteOf is like AddressOf, but groups IPv6 addresses by /48, the largest usual allocation to one
+// customer.
 func SiteOf(ip netip.Addr) netip.Prefix { return networkOf(AddressOf(ip.Unmap())) }
 
-// AnonymousCaller returns a caller for the queries of somebody who is not signed in. Queries take turns by
-// caller, so one address cannot fill the queue of all others.
+// AnonymousCaller returns the caller for unauthenticated queries from ip. Queries are scheduled fairly per
+// caller, so one address cannot starve other addresses.
 func AnonymousCaller(t entity.Tenant, ip netip.Addr) entity.Caller {
 	return entity.Caller{Tenant: t, Number: entity.UserNumber(t, "address "+AddressOf(ip).String())}
 }
 
-// IsLoopback reports whether only this machine can reach a host.
+// IsLoopback reports whether host is "localhost" or a loopback IP address.
 func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }

@@ -2,13 +2,13 @@ package ratelimit
 
 import "time"
 
-// A Rate allows one use in each period, and some of them at once.
+// A Rate configures a token bucket that holds up to Burst tokens.
 type Rate struct {
-	Each  time.Duration // 0: there is no limit
+	Each  time.Duration // time to refill one token; zero means unlimited
 	Burst int
 }
 
-// Per returns the rate of n uses in a time, all of which may come at once. 0: there is no limit.
+// Per returns a rate of n tokens per interval, with a burst of n. Zero n means unlimited.
 func Per(n int, in time.Duration) Rate {
 	if n == 0 {
 		return Rate{}
@@ -16,25 +16,25 @@ func Per(n int, in time.Duration) Rate {
 	return Rate{in / time.Duration(n), n}
 }
 
-// room returns how long a bucket takes to fill, except for one token.
+// room returns the time needed to refill Burst-1 tokens.
 func (r Rate) room() time.Duration { return r.Each * time.Duration(max(1, r.Burst)-1) }
 
-// Buckets has a token bucket for each key. It only stores the time at which a bucket is full again. It
-// is safe for concurrent use.
+// Buckets maintains a token bucket per key. Each bucket is stored as the time at which it will be full
+// again. It is safe for concurrent use.
 type Buckets[K comparable] struct{ full *Cache[K, time.Time] }
 
-// NewBuckets returns buckets that are all full.
+// NewBuckets returns a set of token buckets, each initially full.
 func NewBuckets[K comparable]() Buckets[K] { return Buckets[K]{NewCache[K, time.Time](maxBuckets)} }
 
-// longDebt is how far from full a bucket is that other keys do not push out.
+// longDebt is the refill time above which a bucket is protected from cache eviction.
 const longDebt = 15 * time.Second
 
 func (b Buckets[K]) update(key K, now time.Time, f func(full time.Time) time.Time) {
 	b.full.update(key, f, func(full time.Time) bool { return full.Sub(now) > longDebt })
 }
 
-// Take takes one token. If the bucket is empty, it returns how long it takes until there is a token;
-// otherwise it returns zero.
+// Take consumes one token and returns zero. If the bucket is empty, it returns the time until a token is
+// available.
 func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 	if r.Each == 0 {
 		return 0
@@ -51,7 +51,8 @@ func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// Charge takes tokens for what is done already, so the bucket may go into debt. It returns how long it takes until there is one again.
+// Charge deducts tokens for completed work, which may put the bucket into debt. It returns the time until
+// a token is available.
 func (b Buckets[K]) Charge(key K, r Rate, tokens int, now time.Time) (wait time.Duration) {
 	b.update(key, now, func(full time.Time) time.Time {
 		lacks := min(max(0, full.Sub(now))+time.Duration(tokens)*r.Each, r.room()+maxDebt)
@@ -61,7 +62,7 @@ func (b Buckets[K]) Charge(key K, r Rate, tokens int, now time.Time) (wait time.
 	return wait
 }
 
-// Refund puts a token back.
+// Refund returns one token to the bucket.
 func (b Buckets[K]) Refund(key K, r Rate) {
 	b.full.Update(key, func(full time.Time) time.Time { return full.Add(-r.Each) })
 }

@@ -6,7 +6,7 @@ import "sync"
 // is full, it replaces the old one. This costs two lookups but needs no linked list. It is safe for
 // concurrent use.
 type Cache[K comparable, V any] struct {
-	limit int // number of keys; half of them in each generation
+	limit int // maximum number of keys, split evenly between the generations
 
 	mu         sync.Mutex // guards the fields below
 	young, old map[K]V
@@ -21,7 +21,8 @@ func NewCache[K comparable, V any](limit int) *Cache[K, V] {
 // stores the result. f must be fast, because it runs under the lock.
 func (c *Cache[K, V]) Update(key K, f func(V) V) { c.update(key, f, nil) }
 
-// update is Update, but values that matter outlive their generation, up to an eighth of the limit.
+// update is like Update, but spares entries from eviction if matters returns true for them. At most
+// limit/8 entries are spared.
 func (c *Cache[K, V]) update(key K, f func(V) V, matters func(V) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,11 +49,11 @@ func (c *Cache[K, V]) survivors(matters func(V) bool) map[K]V {
 	return kept
 }
 
-// Get returns the value of key, or the zero value. It counts as a use of the key.
+// Get returns the value for key, or the zero value, and marks key as recently used.
 func (c *Cache[K, V]) Get(key K) (known V) {
 	c.Update(key, func(v V) V { known = v; return v })
 	return known
 }
 
-// Put stores v.
+// Put sets the value for key.
 func (c *Cache[K, V]) Put(key K, v V) { c.Update(key, func(V) V { return v }) }

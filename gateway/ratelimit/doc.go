@@ -1,4 +1,4 @@
-// Package ratelimit accounts for the requests, memory and connections of users and addresses, in
-// bounded memory. WebSocket, raw TCP and HTTP share one budget per user. The package only counts;
-// its callers refuse requests and close connections.
+// Package ratelimit tracks request rates, memory use and connections per user and IP address, in bounded
+// memory. WebSocket, raw TCP and HTTP share one budget per user. Callers enforce the limits by rejecting
+// requests or closing connections.
 package ratelimit

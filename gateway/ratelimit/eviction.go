@@ -11,7 +11,7 @@ import (
 type EvictionQueue[C any] struct {
 	networks map[netip.Prefix]*network[C]
 	order    networkHeap[C]
-	entered  uint64 // number of entries that have entered so far
+	entered  uint64 // total number of entries ever added
 }
 
 // Entry is a connection in an EvictionQueue.
@@ -19,9 +19,9 @@ type Entry[C any] struct {
 	Conn C
 
 	address       netip.Prefix
-	number        uint64 // grows with each entry that enters
+	number        uint64 // insertion order
 	network       *network[C]
-	before, after *Entry[C] // in the same network, by age
+	before, after *Entry[C] // older and newer neighbors in the same network
 }
 
 // network holds the entries of one network.
@@ -46,7 +46,7 @@ func networkOf(address netip.Prefix) netip.Prefix {
 	return netip.PrefixFrom(address.Addr(), networkBits).Masked()
 }
 
-// Add adds a connection. The address is the one that AddressOf returns.
+// Add adds a connection to the queue. address must come from AddressOf.
 func (w *EvictionQueue[C]) Add(conn C, address netip.Prefix) *Entry[C] {
 	if w.networks == nil {
 		w.networks = map[netip.Prefix]*network[C]{}
@@ -70,7 +70,7 @@ func (w *EvictionQueue[C]) Add(conn C, address netip.Prefix) *Entry[C] {
 	return e
 }
 
-// Remove removes an entry.
+// Remove removes e, which must be in the queue.
 func (w *EvictionQueue[C]) Remove(e *Entry[C]) {
 	n := e.network
 	if e.before != nil {
@@ -113,7 +113,7 @@ func (w *EvictionQueue[C]) NextOf(address netip.Prefix) *Entry[C] {
 	return nil
 }
 
-// networkHeap is a heap of networks. The next entry to evict is in the first one.
+// networkHeap orders networks by size, then by age. Its root contains the next entry to evict.
 type networkHeap[C any] []*network[C]
 
 func (o networkHeap[C]) Len() int { return len(o) }

@@ -6,28 +6,28 @@ import (
 	"kith/actors/policy"
 )
 
-// The token bucket of each user.
+// Policy keys for rate limits.
 var (
 	keyRequestsPerMinute = policy.NewInt("key_requests_per_minute", 6000, policy.Setting[int]{Unit: "requests", Min: 0, Max: 6_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About:    "bounds the requests of one server key; 0: no limit. 6,000: a hundred a second, as in Easemob."})
+		About:    "limits the request rate of each server key. Zero means no limit. The default of 100 per second matches Easemob."})
 	RequestsPerMinute = policy.NewInt("requests_per_minute", 1200, policy.Setting[int]{Unit: "requests", Min: 0, Max: 10_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About: "limits a user's commands, their searches and their other requests, each on its own; 0: no limit. 1,200, or 20 per second, are more than a person makes. " +
-			"A request that reads or writes a lot counts as several requests, as described in gateway/ratelimit."})
+		About: "limits each user's request rate. Commands, searches and other requests are counted separately. Zero means no limit. " +
+			"An expensive request counts as several requests, as described in gateway/ratelimit."})
 	RequestBurst = policy.NewInt("request_burst", 120, policy.Setting[int]{Unit: "requests", Min: 0, Max: 1_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About:    "is how many requests a user may make at once. 120: when a client starts, it requests everything that it shows.",
+		About:    "is the number of requests that a user can send in a burst before the rate limit applies. The default lets a client load all its data at startup.",
 		Check:    checkBurst})
 	lookupsPerMinute = policy.NewInt("name_lookups_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 0, Max: 100_000,
 		Profiles: map[string]int{"bench": 0},
-		About: "bounds how often a user finds out whether somebody has a username, after three times as many at once; 0: no limit. " +
-			"30: enough to type into a search, and slow for whoever wants a list of everybody."})
+		About: "limits how often a user can check whether a username exists, with bursts of up to three times this number. Zero means no limit. " +
+			"The default allows search-as-you-type but slows down username enumeration."})
 )
 
 func checkBurst(p *policy.Policy, burst int) error {
 	if burst == 0 && RequestsPerMinute.Of(p) > 0 {
-		return errors.New("request_burst is 0; with requests_per_minute set it must be at least 1")
+		return errors.New("request_burst is 0; it must be at least 1 when requests_per_minute is set")
 	}
 	return nil
 }

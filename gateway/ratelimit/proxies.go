@@ -11,8 +11,8 @@ import (
 // that a trusted proxy reports for a connection. The zero value trusts no proxy.
 type Proxies []netip.Prefix
 
-// ParseProxies reads a list of addresses and networks. Its error has one line for each
-// invalid entry.
+// ParseProxies parses a list of IP addresses and CIDR networks. The error contains one line per invalid
+// entry.
 func ParseProxies(list []string) (Proxies, error) {
 	var p Proxies
 	var errs []error
@@ -65,7 +65,7 @@ func (p Proxies) Client(forwarded string) netip.Addr {
 	return netip.Addr{}
 }
 
-// parseHop reads an address in the formats that proxies use; some add a port.
+// parseHop parses one X-Forwarded-For entry, which may include a port.
 func parseHop(text string) (netip.Addr, bool) {
 	hop, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	if err != nil {

@@ -7,21 +7,21 @@ import (
 	"kith/actors/policy"
 )
 
-// maxBuckets bounds the number of users whose rate is stored. 32,768 take about 3 MB. A
-// user is forgotten only after at least half as many others have made requests, and then
-// starts with a full bucket.
+// maxBuckets limits the number of stored buckets, which use about 3 MB in total. A bucket is evicted, and
+// so reset to full, only after at least maxBuckets/2 other keys have been used.
 const maxBuckets = 1 << 15
 
-// A User identifies a user of any tenant.
+// A User is a rate limit key. It identifies a user, a server key, or one category of a user's requests.
 type User struct {
 	Tenant entity.Tenant
 	Number uint64
 }
 
-// keyBit is in the number of a User that is a server key.
+// keyBit is set in User.Number for server keys.
 const keyBit = 1 << 62
 
-// UserOf returns the user who makes a call. A server key counts as one user, in whichever name it acts.
+// UserOf returns the rate limit key for a caller. A server key has a single bucket, no matter which user
+// it acts as.
 func UserOf(c entity.Caller) User {
 	if key := c.Key(); key != "" {
 		return User{c.Tenant, keyBit | entity.UserNumber(c.Tenant, key)}
@@ -29,11 +29,12 @@ func UserOf(c entity.Caller) User {
 	return User{c.Tenant, c.Number}
 }
 
-// These are in the number of a User that stands for their commands, and for their searches.
+// commandBit and searchBit are set in User.Number to select a user's command or search bucket.
 const commandBit, searchBit = 1 << 61, 1 << 60
 
-// ForMethod returns whose bucket pays for a method, which may be nil. A person's commands have their own: what their app has to read
-// depends on others, and must not keep them from writing, leaving or blocking. So have their searches, which would keep them from reading.
+// ForMethod returns the key that calls to m are charged to. m may be nil. Commands have a separate bucket,
+// so that reads triggered by other users' activity cannot prevent the user from sending, leaving or
+// blocking. Searches also have a separate bucket, so that they cannot starve other reads.
 func (u User) ForMethod(m *entity.Method) User {
 	switch {
 	case m == nil || u.Number&keyBit != 0:
@@ -45,31 +46,31 @@ func (u User) ForMethod(m *entity.Method) User {
 	return u
 }
 
-// DeviceOf identifies the caller's device as if it were a user, so that urgent requests
-// have a bucket of their own. It cannot collide with a user, because their numbers do
-// not use the highest bit.
+// DeviceOf returns a per-device key, used for urgent requests. It sets the highest bit, so it cannot
+// collide with a user's key.
 func DeviceOf(c entity.Caller) User {
 	return User{c.Tenant, 1<<63 | entity.UserNumber(c.Tenant, c.User+"/"+c.Device)}
 }
 
-// asDevice identifies something of the caller's user as if it were one more device. Its name has a space, which no id of a device has.
+// asDevice returns the key of an additional named bucket for the caller's user. name must contain a space,
+// so that it cannot collide with a device id.
 func asDevice(c entity.Caller, name string) User {
 	c.Device = name
 	return DeviceOf(c)
 }
 
-// RefusedOf identifies all refused tokens of the caller's user.
+// RefusedOf returns the key shared by requests that use one of the user's rejected tokens.
 func RefusedOf(c entity.Caller) User { return asDevice(c, "refused tokens") }
 
-// ConnectsOf identifies the connecting of the caller's device. So one that connects in a loop
-// keeps out no other, and a user who has used up their requests can still come back.
+// ConnectsOf returns the key for a device's connection attempts. With a separate bucket, a device in a
+// reconnect loop cannot lock out other devices, and a rate-limited user can still reconnect.
 func ConnectsOf(c entity.Caller) User { return asDevice(c, c.Device+" connects") }
 
-// LinksOf identifies all who fetch a file with a link of the caller's user.
+// LinksOf returns the key shared by all downloads through the user's file links.
 func LinksOf(c entity.Caller) User { return asDevice(c, "file links") }
 
-// TakeForLink is Take for somebody who has a link to a file. The links to one file get half of what all links of their
-// maker may use, so whoever has one cannot stop the others.
+// TakeForLink is like Take, for a download through a file link. Each file may use only half of the link
+// creator's budget, so that abuse of one link cannot block links to other files.
 func (r *Requests) TakeForLink(maker entity.Caller, file string, p *policy.Policy, now time.Time) (wait time.Duration) {
 	all := LinksOf(maker)
 	rate := rateOf(all, p)
@@ -79,7 +80,7 @@ func (r *Requests) TakeForLink(maker entity.Caller, file string, p *policy.Polic
 	return r.buckets.Take(all, rate, now)
 }
 
-// CalendarsOf identifies all programs that fetch a calendar of the caller's user.
+// CalendarsOf returns the key shared by all requests for the user's calendar feeds.
 func CalendarsOf(c entity.Caller) User { return asDevice(c, "calendar programs") }
 
 // A request costs one token, plus one for every rowsPerToken rows or bytesPerToken bytes
@@ -90,18 +91,18 @@ const (
 	rowsPerToken  = 2000
 	bytesPerToken = 1 << 20
 
-	// What stays or makes work for others costs more: a token for every writtenPerToken bytes that are
-	// written, or effectsPerToken events and tells. One message has less of both; forwarding a
-	// hundred costs at least 25 tokens more.
+	// Writes and fan-out cost more: one token per writtenPerToken bytes written, or per effectsPerToken
+	// events and tells. A single message stays below both thresholds, while forwarding 100 messages costs
+	// at least 25 extra tokens.
 	writtenPerToken = 64 << 10
 	effectsPerToken = 4
 
-	// Work that neither reads nor writes is charged by the clock: a token for every timePerToken of a request that has held a worker
-	// for longer than freeTime. A busy machine also holds up harmless requests, but seldom for so long.
+	// CPU-bound requests cost one token per timePerToken of worker time beyond freeTime. The allowance
+	// keeps cheap requests from being charged for delays on a busy machine.
 	timePerToken, freeTime = 5 * time.Millisecond, 50 * time.Millisecond
 
-	// maxDebt is the longest time that a user has to wait because of earlier expensive
-	// requests. The cost of a request is counted after it has run.
+	// maxDebt caps how long expensive requests, which are charged after they run, can delay a user's next
+	// request.
 	maxDebt = 5 * time.Minute
 )
 
@@ -112,23 +113,23 @@ type Requests struct {
 	memory                          memoryUsage
 }
 
-// NewRequests returns Requests without any users.
+// NewRequests returns a rate limiter whose buckets are all full.
 func NewRequests() *Requests {
 	return &Requests{buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
 }
 
-// Take takes one token from a user's bucket. If the bucket is empty, it returns how
-// long it takes until there is a token; otherwise it returns zero.
+// Take consumes one token from u's bucket and returns zero. If the bucket is empty, it returns the time
+// until a token is available.
 func (r *Requests) Take(u User, p *policy.Policy, now time.Time) (wait time.Duration) {
 	return r.buckets.Take(u, rateOf(u, p), now)
 }
 
-// lookupBurstMinutes is the number of minutes whose lookups can be made together: a search asks at each pause of typing.
+// lookupBurstMinutes is the burst size for username lookups, in minutes of the regular rate.
+// Search-as-you-type sends lookups in bursts.
 const lookupBurstMinutes = 3
 
-var errTooManyLookups = entity.Errorf(entity.Exhausted, "you have looked for many names; wait a few seconds")
-
-// TakeLookup counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
+// TakeLookup rate-limits calls that reveal whether a username exists. Server keys are exempt, because they
+// act for many users.
 func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.Time) *entity.Error {
 	if !c.ProbesUsername() || c.Caller.Key() != "" {
 		return nil
@@ -140,8 +141,8 @@ func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.
 	return nil
 }
 
-// Charge takes the tokens that a request costs in addition to its first one. Call it after
-// the request has run. The bucket may go into debt, which delays the user's next requests.
+// Charge deducts a completed request's cost beyond the token that Take consumed. The bucket may go into
+// debt, which delays the user's next requests.
 func (r *Requests) Charge(u User, p *policy.Policy, done entity.Result, now func() time.Time) {
 	more := max(done.Rows/rowsPerToken, done.Bytes/bytesPerToken, done.Written/writtenPerToken, done.Effects/effectsPerToken)
 	if done.Took > freeTime {
@@ -152,16 +153,18 @@ func (r *Requests) Charge(u User, p *policy.Policy, done entity.Result, now func
 	}
 }
 
-// hiddenRate is how fast a user's sessions pass events that are not for them. Nothing is sent for those, so no network slows that down.
-// A thousand of the longest posts take a tenth of a second.
+// hiddenRate limits how fast a user's sessions skip over events that the user cannot see. Skipped events
+// are not sent, so there is no network backpressure, yet 1,000 of the longest posts take 100 ms to scan.
 var hiddenRate = Rate{time.Millisecond, 5000}
 
-// ChargeHidden counts such events, and returns how long the session must wait before it reads on.
+// ChargeHidden charges u for skipping hidden events, and returns how long the session must wait before
+// reading more.
 func (r *Requests) ChargeHidden(u User, events int, now time.Time) (wait time.Duration) {
 	return r.hidden.Charge(u, hiddenRate, events, now)
 }
 
-// PerMinute returns how many requests a user or a server key may make; 0: any number.
+// PerMinute returns the number of requests per minute allowed for a user or server key. Zero means
+// unlimited.
 func PerMinute(u User, p *policy.Policy) int {
 	if u.Number&keyBit != 0 {
 		return keyRequestsPerMinute.Of(p)

@@ -111,13 +111,6 @@ func (t *cardTracker) init(r *entity.Registry) error {
 	return nil
 }
 
-var (
-	errAlreadySubscribed = entity.Errorf(entity.Conflict, "this session already has the channel")
-	errTooMany           = entity.Errorf(entity.Exhausted, "you follow too many people; unsubscribe from some first")
-	errTooPopular        = entity.Errorf(entity.TooLarge, "too many people follow this person; use People.Get when you need the card")
-	errFollowsFull       = entity.Errorf(entity.Overloaded, "the server has no room for more subscriptions to people; try again later")
-)
-
 // add records that a session follows a person. The caller holds the session's mu, so that the
 // session cannot end meanwhile.
 func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer, *entity.Error) {
@@ -134,11 +127,11 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 		return nil, errAlreadySubscribed
 	case f != nil:
 	case len(by.follows) >= MaxFollowed.Of(w.session.policy):
-		return nil, errTooMany
+		return nil, errTooManyUserSubscriptions
 	case len(t.of[person]) >= maxViewers:
-		return nil, errTooPopular
+		return nil, errUserHasTooManySubscribers
 	case t.count.Load() >= maxCardSubscriptions, t.count.Load() >= maxCardSubscriptions/2 && len(by.follows) >= maxFollowedWhenBusy:
-		return nil, errFollowsFull
+		return nil, errUserSubscriptionsFull
 	default:
 		f = &cardSubscription{by: by, user: user}
 		t.viewers[me], by.follows[person.number] = by, f

@@ -19,13 +19,13 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	}
 	invalid := len(req.Data) > 0 && json.Unmarshal(req.Data, &data) != nil
 	s.mu.Lock()
-	by, refusal := (*viewer)(nil), entity.Errorf(entity.Invalid, "a channel of a person is p:<user id>; data may be {\"conversation_id\": <number>}")
+	by, refusal := (*viewer)(nil), errInvalidUserChannel
 	if entity.ValidUserID(user) && !invalid && s.state != closed {
 		by, refusal = s.hub.cards.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
 	}
 	if refusal != nil {
 		if s.countRefusal() { // Such commands may have cost nothing.
-			s.fail(id, refusal.Code.Wire(), refusal.Code.Temporary(), refusal.Msg)
+			s.fail(id, refusal)
 		}
 		s.unlock()
 		return
@@ -113,7 +113,7 @@ func (s *Session) cardReply(w pendingSubscribe, card *pb.PersonItem, err *entity
 	defer s.unlock()
 	if err != nil {
 		s.hub.cards.unfollow(s, card.UserId)
-		s.fail(w.id, err.Code.Wire(), err.Code.Temporary(), err.Msg)
+		s.fail(w.id, err)
 		return
 	}
 	s.reply(&protocol.Reply{Id: w.id, Subscribe: &protocol.SubscribeResult{Data: s.encodeCard(card), WasRecovering: w.recovered}})

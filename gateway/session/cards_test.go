@@ -239,7 +239,7 @@ func TestCards_Subscribe(t *testing.T) {
 		expect(t, ann.got(), "refused p:bob 107")
 		ann.watch("p:bob")
 		expect(t, ann.watch("p:bob"), "refused p:bob 409")
-		n.refuse = entity.Errorf(entity.Overloaded, "too many wait")
+		n.refuse = &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}
 		expect(t, ann.watch("p:cat"), "refused p:cat 503")
 		n.refuse = nil
 		expect(t, ann.watch("p:cat"), "following p:cat cat false")
@@ -304,7 +304,7 @@ func TestCards_UnderLoad(t *testing.T) {
 		ann.watch("p:bob")
 		cat.watch("p:bob")
 		n.signedIn("bob")
-		n.refuse = entity.Errorf(entity.Overloaded, "too many wait")
+		n.refuse = &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}
 		n.round()
 		expect(t, ann.got())
 		n.refuse = nil

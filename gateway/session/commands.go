@@ -36,7 +36,7 @@ func (s *Session) Refuse(large *wire.OversizeError) {
 			continue // admit has refused it, or the session has ended.
 		}
 		s.mu.Lock()
-		s.fail(id, entity.TooLarge.Wire(), false, large.Error())
+		s.fail(id, errFrameTooLarge.With(large.Limit))
 		s.unlock()
 	}
 }
@@ -68,7 +68,7 @@ func (s *Session) command(cmd *protocol.Command) bool {
 	// SDKs send other commands right after connect, without waiting for its reply.
 	size := cmd.SizeVT()
 	if s.waitingBytes+size > maxWaitingBytes {
-		s.fail(cmd.Id, entity.Overloaded.Wire(), true, "too much data was sent before the reply to connect; wait for that reply and try again")
+		s.fail(cmd.Id, errConnectPending)
 		return true
 	}
 	s.waitingBytes += size
@@ -153,7 +153,7 @@ func (s *Session) admit(cmd *protocol.Command, m *entity.Method) bool {
 		return true
 	}
 	if s.countRefusal() {
-		s.fail(cmd.Id, entity.Exhausted.Wire(), true, "there were too many requests; try again in a few seconds")
+		s.fail(cmd.Id, entity.ErrRateLimited)
 	}
 	return false
 }
@@ -166,7 +166,7 @@ func (s *Session) runLocal(cmd *protocol.Command) {
 	case cmd.Unsubscribe != nil:
 		s.unsubscribe(cmd.Id, cmd.Unsubscribe.Channel)
 	default:
-		s.fail(cmd.Id, codeNotAvailable, false, "this server only supports connect, refresh, rpc, subscribe, unsubscribe and ping")
+		s.failAs(cmd.Id, codeNotAvailable, false, errCommandNotSupported)
 	}
 }
 
@@ -174,7 +174,7 @@ func (s *Session) runLocal(cmd *protocol.Command) {
 func (s *Session) refresh(id uint32, req *protocol.RefreshRequest) {
 	caller, lease, err := s.hub.verifier.Verify(req.Token)
 	if err == nil && caller != s.caller {
-		err = entity.Errorf(entity.Unauthorized, "the new token must be for the same user and device")
+		err = errTokenIdentityChanged
 	}
 	if err != nil {
 		s.mu.Lock()
@@ -212,7 +212,7 @@ func (s *Session) finishRefresh(id uint32, lease auth.Lease, err *entity.Error) 
 // rpc calls a method. m is nil if there is no such method.
 func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	if m == nil || m.Internal { // Only servers may call internal methods.
-		s.answer(id, nil, entity.Result{Err: entity.Errorf(entity.Unsupported, "there is no such method")})
+		s.answer(id, nil, entity.Result{Err: entity.ErrMethodNotFound})
 		return
 	}
 	body := m.New()
@@ -223,7 +223,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	}
 	call, refusal := s.hub.Registry.NewCall(m, s.caller, body)
 	if refusal == nil && s.overfull() {
-		refusal = errUnread
+		refusal = errTooManyUnreadResponses
 	}
 	if refusal == nil {
 		refusal = s.hub.Requests.TakeLookup(call, s.policy, s.hub.Now)
@@ -244,8 +244,6 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 	})
 }
 
-var errUnread = entity.Errorf(entity.Overloaded, "read the pending replies before you send more requests")
-
 // overfull reports whether more data is pending for the client than the budget of its queue
 // allows.
 func (s *Session) overfull() bool {
@@ -259,16 +257,16 @@ func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 	b := getBuffer()
 	defer b.release()
 	if r.Err == nil && m.ReadOnly() && s.overfull() { // Many were accepted at once. A query can be repeated.
-		r.Err = errUnread
+		r.Err = errTooManyUnreadResponses
 	}
 	if r.Err == nil {
 		if b.b, r.Err = s.appendResult(b.b, id, m, r.Reply); r.Err != nil && !m.ReadOnly() {
-			r.Err = entity.Errorf(entity.Unknown, "the command took effect, but %s", r.Err.Msg)
+			r.Err = errResponseNotSent.With(r.Err.Msg)
 		}
 	}
 	if r.Err != nil {
 		b.b = appendFramed(b.b[:0], s.protocol, func(dst []byte) []byte {
-			return s.protocol.AppendError(dst, id, r.Err.Code.Wire(), r.Err.Code.Temporary(), r.Err.Msg)
+			return s.protocol.AppendError(dst, id, r.Err.Code.Wire(), r.Err.Code.Temporary(), wire.ErrorMessage(r.Err))
 		})
 	}
 	s.hub.metrics.countResult(m, r.Err)
@@ -288,10 +286,10 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 	out, err := s.dialect.AppendResult(s.protocol.Open(dst), id, reply)
 	if err != nil {
 		s.hub.Log.Error("a reply could not be encoded", "method", m.Name, "error", err)
-		return dst, entity.Errorf(entity.Internal, "the reply cannot be encoded")
+		return dst, entity.ErrInternal
 	}
 	if len(out) > maxReplyBytes {
-		return dst, entity.Errorf(entity.TooLarge, "the reply is larger than %d KiB; request less", maxReplyBytes>>10)
+		return dst, errResponseTooLarge.With(maxReplyBytes)
 	}
 	return s.protocol.Close(out, len(dst)), nil
 }

@@ -47,7 +47,7 @@ func TestCommands(t *testing.T) {
 			{"Messages.Send", `{"conversation_id":5}`, "error 103"},
 		} {
 			fx.reply = func(*entity.Call) entity.Result {
-				return entity.Result{Err: entity.Errorf(entity.Denied, "you may not")}
+				return entity.Result{Err: &entity.Error{Code: entity.Denied, Msg: "you may not"}}
 			}
 			fc.rpc(c.method, c.data)
 			fx.settle()

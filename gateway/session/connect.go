@@ -60,11 +60,11 @@ func (s *Session) connect(cmd *protocol.Command) {
 	}
 	pol := s.hub.backend.Policy(caller.Tenant)
 	if pol == nil {
-		s.refuse(cmd.Id, entity.Errorf(entity.Unauthorized, "the token's tenant does not exist on this server"))
+		s.refuse(cmd.Id, auth.ErrTokenTenantUnknown)
 		return
 	}
 	if s.hub.Requests.Take(ratelimit.ConnectsOf(caller), pol, s.hub.Now()) > 0 {
-		s.refuse(cmd.Id, entity.Errorf(entity.Exhausted, "you connect too often; try again in a few seconds"))
+		s.refuse(cmd.Id, errConnectingTooOften)
 		return
 	}
 	device, dialect, refusal := s.parseClientInfo(req)
@@ -135,8 +135,7 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	var d clientInfo
 	if len(req.Data) > 0 {
 		if err := json.Unmarshal(req.Data, &d); err != nil {
-			return nil, wire.Dialect{}, entity.Errorf(entity.Invalid,
-				"data must be a JSON object; its optional fields model, os, sdk, app and payload are strings")
+			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data", "must be a JSON object with the optional string fields model, os, sdk, app and payload")
 		}
 	}
 	if d.SDK == "" {
@@ -182,12 +181,12 @@ func (s *Session) refuse(id uint32, err *entity.Error) {
 func (s *Session) refuseToken(id uint32, err *entity.Error) {
 	switch {
 	case auth.Renewable(err), err.Code == entity.Expired:
-		s.fail(id, codeTokenExpired, true, err.Msg)
+		s.failAs(id, codeTokenExpired, true, err)
 	case err.Code == entity.Unauthorized:
-		s.fail(id, err.Code.Wire(), false, err.Msg)
+		s.fail(id, err)
 		s.end(InvalidToken, err.Msg)
 	default:
-		s.fail(id, err.Code.Wire(), err.Code.Temporary(), err.Msg)
+		s.fail(id, err)
 	}
 }
 
@@ -246,7 +245,7 @@ func (a *connectAttempt) onWelcome(w entity.InitialPositions) {
 		// If a channel is missing in the reply, the client assumes that the user may not
 		// read it any more.
 		if p.Err != nil && (p.Err.Code.Temporary() || p.Ref == a.caller.Ref()) {
-			a.refuse(a.command, &entity.Error{Code: entity.Overloaded, Msg: p.Err.Msg})
+			a.refuse(a.command, errRecoveryUnavailable.With(p.Err))
 			return
 		}
 	}

@@ -81,7 +81,7 @@ func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Erro
 	var user, device string
 	life := 3600
 	if n, _ := fmt.Sscanf(token, "%d %s %s %d", &tenant, &user, &device, &life); n < 3 {
-		return entity.Caller{}, auth.Lease{}, entity.Errorf(entity.Unauthorized, "the token is malformed")
+		return entity.Caller{}, auth.Lease{}, &entity.Error{Code: entity.Unauthorized, Msg: "the token is malformed"}
 	}
 	if life <= 0 {
 		return entity.Caller{}, auth.Lease{}, auth.ErrExpired
@@ -106,7 +106,7 @@ func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
 	}
 	fx.work = append(fx.work, func() {
 		if c.Method.Name == connectMethod && fx.out != nil && fx.out.Code == entity.Restricted {
-			done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: fx.out.Msg}})
+			done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: fx.out.Proto()}})
 			return
 		}
 		if c.Method.Name == connectMethod && fx.out != nil {
@@ -128,7 +128,7 @@ func (fx *fixture) Positions(viewer entity.Caller, _ func() bool, refs []entity.
 	all := make([]entity.Position, len(refs))
 	if fx.full {
 		for i, ref := range refs {
-			all[i] = entity.Position{Ref: ref, Err: entity.Errorf(entity.Overloaded, "too many wait")}
+			all[i] = entity.Position{Ref: ref, Err: &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}}
 		}
 		done(all)
 		return
@@ -144,7 +144,7 @@ func (fx *fixture) Positions(viewer entity.Caller, _ func() bool, refs []entity.
 func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Position {
 	l := fx.logs[ref]
 	if l == nil || len(l.reach[viewer.User]) == 0 {
-		return entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
+		return entity.Position{Ref: ref, Err: &entity.Error{Code: entity.NotFound, Msg: "there is no such log"}}
 	}
 	reach := entity.ReadScope{Intervals: l.reach[viewer.User]}
 	return entity.Position{
@@ -161,7 +161,7 @@ func (fx *fixture) Published() uint64 { return fx.revision }
 // joined each conversation when their own log has an event about that, or else before the
 // test began.
 func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
-	own := []entity.Position{{Ref: viewer.Ref(), Err: entity.Errorf(entity.Overloaded, "too many wait")}}
+	own := []entity.Position{{Ref: viewer.Ref(), Err: &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}}}
 	if fx.full {
 		done(entity.InitialPositions{Positions: own})
 		return
@@ -211,7 +211,7 @@ func present(reach []*pb.Interval) bool { return len(reach) > 0 && reach[len(rea
 
 func (fx *fixture) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
 	if fx.full {
-		done(entity.Page{Err: entity.Errorf(entity.Overloaded, "too many wait")})
+		done(entity.Page{Err: &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}})
 		return
 	}
 	fx.work = append(fx.work, func() {
@@ -226,7 +226,7 @@ func (fx *fixture) replay(viewer entity.Caller, ref entity.Ref, after uint64, li
 		return entity.Page{Err: p.Err}
 	}
 	if after+1 < l.floor {
-		return entity.Page{Err: entity.Errorf(entity.Expired, "the events are no longer stored")}
+		return entity.Page{Err: &entity.Error{Code: entity.Expired, Msg: "the events are no longer stored"}}
 	}
 	page := entity.Page{Through: after, Hidden: fx.hidden}
 	for _, e := range l.events[min(after, p.Head):p.Head] {

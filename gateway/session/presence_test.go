@@ -116,7 +116,7 @@ func TestPresence_UnderLoad(t *testing.T) {
 		busy := true
 		fx, told := presences(t, func() *entity.Error {
 			if busy {
-				return entity.Errorf(entity.Overloaded, "too many wait")
+				return &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}
 			}
 			return nil
 		})
@@ -137,7 +137,7 @@ func TestPresence_UnderLoad(t *testing.T) {
 		expect(t, told(), "ann false")
 	})
 	t.Run("a user who was online only during an overload is not reported", func(t *testing.T) {
-		fx, told := presences(t, func() *entity.Error { return entity.Errorf(entity.Overloaded, "too many wait") })
+		fx, told := presences(t, func() *entity.Error { return &entity.Error{Code: entity.Overloaded, Msg: "too many wait"} })
 		fc := fx.open(wire.JSON)
 		fc.connect("ann")
 		expect(t, told(), "ann true")

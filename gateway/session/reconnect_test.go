@@ -157,6 +157,6 @@ func (b damagedBackend) Positions(viewer entity.Caller, gone func() bool, refs [
 
 func damage(all []entity.Position) {
 	for i, p := range all {
-		all[i] = entity.Position{Ref: p.Ref, Err: entity.Errorf(entity.Damaged, "the disk has damaged what is stored there")}
+		all[i] = entity.Position{Ref: p.Ref, Err: &entity.Error{Code: entity.Damaged, Msg: "the disk has damaged what is stored there"}}
 	}
 }

@@ -211,13 +211,18 @@ func (s *Session) reply(r *protocol.Reply) {
 }
 
 // fail queues an error as the reply to a command. The caller holds mu.
-func (s *Session) fail(id, code uint32, temporary bool, sentence string) {
+func (s *Session) fail(id uint32, err *entity.Error) {
+	s.failAs(id, err.Code.Wire(), err.Code.Temporary(), err)
+}
+
+// failAs is fail for errors that the SDKs recognize by a specific Centrifuge code or retry flag.
+func (s *Session) failAs(id, code uint32, temporary bool, err *entity.Error) {
 	if s.state == closed {
 		return
 	}
 	b := s.out.open()
 	b.b = appendFramed(b.b, s.protocol, func(dst []byte) []byte {
-		return s.protocol.AppendError(dst, id, code, temporary, sentence)
+		return s.protocol.AppendError(dst, id, code, temporary, wire.ErrorMessage(err))
 	})
 	s.out.frames++
 }

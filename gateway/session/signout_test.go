@@ -88,7 +88,7 @@ func TestSignOut_Tokens(t *testing.T) {
 		fx := newFixture(t)
 		connecting, connected := fx.open(wire.JSON), fx.open(wire.JSON)
 		connected.connect("ann")
-		fx.out = entity.Errorf(c.code, "no")
+		fx.out = &entity.Error{Code: c.code, Msg: "no"}
 		expect(t, connecting.connect("ann"), c.want)
 		connected.send(&protocol.Command{Id: 9, Refresh: &protocol.RefreshRequest{Token: "1 ann phone"}})
 		fx.settle()
@@ -105,7 +105,7 @@ func TestSession_EndsWhenUserIsRestricted(t *testing.T) {
 	laptop.on("laptop")
 	bob.connect("bob")
 	ann := caller(1, "ann", "phone")
-	fx.out = entity.Errorf(entity.Restricted, "say when you were born")
+	fx.out = &entity.Error{Code: entity.Restricted, Msg: "say when you were born"}
 	expect(t, connecting.connect("ann"), "close 4503")
 	phone.send(&protocol.Command{Id: 9, Refresh: &protocol.RefreshRequest{Token: "1 ann phone"}})
 	fx.settle()

@@ -49,12 +49,12 @@ func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref ent
 	switch {
 	case c == nil:
 		if !s.makeRoom(1, true) {
-			s.fail(id, codeLimit, true, "too many subscriptions are in progress; try again when some of them are answered")
+			s.failAs(id, codeLimit, true, errTooManyPendingSubscriptions)
 			return ref, 0, false
 		}
 		c = s.request(ref)
 	case c.watched:
-		s.fail(id, codeSubscribed, false, "this session already has the channel")
+		s.failAs(id, codeSubscribed, false, errAlreadySubscribed)
 		return ref, 0, false
 	default:
 		s.requestAgain(c)
@@ -70,11 +70,11 @@ func (s *Session) watchable(id uint32, name string) (ref entity.Ref, ok bool) {
 	case ok && ref != s.caller.Ref():
 		return ref, true
 	case ok:
-		s.fail(id, codeSubscribed, false, "this session already has the channel: the server subscribes each user to their own channel")
+		s.failAs(id, codeSubscribed, false, errAlreadySubscribed)
 	case ref.Kind != pb.Kind_KIND_UNSPECIFIED && ref.Kind != pb.Kind_USER: // The reply must not show whether the log exists.
 		s.failWatch(id)
 	default:
-		s.fail(id, codeUnknownChannel, false, "there is no such channel; use c:<conversation id> or p:<user id>")
+		s.failAs(id, codeUnknownChannel, false, errUnknownChannel)
 	}
 	return ref, false
 }
@@ -82,7 +82,7 @@ func (s *Session) watchable(id uint32, name string) (ref entity.Ref, ok bool) {
 // failWatch refuses a subscribe command. The text is the same whether the user may not
 // read the conversation, has left it, or it does not exist. The caller holds mu.
 func (s *Session) failWatch(id uint32) {
-	s.fail(id, entity.Denied.Wire(), false, "there is no such conversation, or you are not in it")
+	s.fail(id, errSubscriptionDenied)
 }
 
 // requestAgain requests a channel that the server has already given to the client,
@@ -113,7 +113,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 	}
 	if p.RoomAccess != nil && !s.hub.rooms.enter(p.Ref, s, p.RoomAccess) {
 		s.forget(c)
-		s.fail(id, codeLimit, false, "this room is full; try again later")
+		s.failAs(id, codeLimit, false, errRoomAtCapacity)
 		return
 	}
 	result := s.setPosition(p, req)
@@ -122,7 +122,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 		s.hub.metrics.watched.Inc()
 		s.reply(&protocol.Reply{Id: id, Subscribe: result})
 	case p.Err != nil && p.Err.Code != entity.NotFound:
-		s.fail(id, p.Err.Code.Wire(), p.Err.Code.Temporary(), p.Err.Msg)
+		s.fail(id, p.Err)
 	default:
 		s.failWatch(id)
 	}
@@ -130,7 +130,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 
 // failUnsubscribed refuses a subscribe command that the client has revoked. The caller holds mu.
 func (s *Session) failUnsubscribed(id uint32) {
-	s.fail(id, entity.Conflict.Wire(), true, "you unsubscribed before the subscription was answered")
+	s.failAs(id, entity.Conflict.Wire(), true, errSubscriptionCanceled)
 }
 
 // unsubscribe ends a subscription that the client began. For other channels it succeeds

@@ -121,7 +121,7 @@ func (fx *fixture) url() string {
 // Verify accepts the name of a user as their token.
 func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	if token == "" {
-		return entity.Caller{}, auth.Lease{}, entity.Errorf(entity.Unauthorized, "there is no token")
+		return entity.Caller{}, auth.Lease{}, &entity.Error{Code: entity.Unauthorized, Msg: "there is no token"}
 	}
 	c := entity.UserCaller(1, token, "phone")
 	return c, auth.Lease{Expires: fx.now().Add(time.Hour)}, nil
@@ -144,7 +144,7 @@ func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
 			done(entity.Result{Reply: &pb.SendResponse{Seq: e.Seq, At: e.At}})
 			fx.hub.Published(e)
 		default:
-			done(entity.Result{Err: entity.Errorf(entity.Denied, "you may not")})
+			done(entity.Result{Err: &entity.Error{Code: entity.Denied, Msg: "you may not"}})
 		}
 		fx.hub.Released()
 	}
@@ -158,7 +158,7 @@ func (fx *fixture) Positions(_ entity.Caller, _ func() bool, refs []entity.Ref, 
 			if l := fx.logs[ref]; l != nil {
 				all[i] = entity.Position{Ref: ref, Head: uint64(len(l.events)), Epoch: "e1", PushToMembers: true}
 			} else {
-				all[i] = entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
+				all[i] = entity.Position{Ref: ref, Err: &entity.Error{Code: entity.NotFound, Msg: "there is no such log"}}
 			}
 		}
 		fx.mu.Unlock()

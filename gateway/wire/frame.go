@@ -19,9 +19,9 @@ func (p Protocol) Dialect(payload string) (Dialect, error) {
 	case payload == "" || payload == "json":
 		return Dialect{p, JSONPayload}, nil
 	case payload != "proto":
-		return Dialect{}, entity.Errorf(entity.Invalid, "payload must be json or proto")
+		return Dialect{}, entity.ErrFieldInvalid.With("payload", "must be json or proto")
 	case p == JSON:
-		return Dialect{}, entity.Errorf(entity.Invalid, "payload must be json in the JSON protocol, which cannot carry bytes")
+		return Dialect{}, entity.ErrFieldInvalid.With("payload", "must be json in the JSON protocol, which cannot carry bytes")
 	}
 	return Dialect{p, ProtoPayload}, nil
 }

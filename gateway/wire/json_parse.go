@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
@@ -54,22 +55,22 @@ func unmarshalJSON(b []byte, m proto.Message, room *int) error {
 	// allocations to 7 in BenchmarkUnmarshalJSON.
 	p := parser{scanner: scanner{b: b, max: MaxDepth}, out: make([]byte, 0, len(b)), budget: *room}
 	if p.peek() == 0 {
-		return entity.Errorf(entity.Invalid, "the request must be a JSON object")
+		return errRequestNotJSONObject
 	}
 	p.message(pl)
 	*room = p.budget
 	switch {
 	case p.budget < 0:
-		return errTooManyParts
+		return errRequestTooComplex
 	case !p.end():
-		return &entity.Error{Code: entity.Invalid, Msg: p.err.Error()}
+		return p.err
 	}
 	return unmarshal(p.out, m)
 }
 
 func checkSize(b []byte) error {
 	if len(b) > MaxPayloadBytes {
-		return entity.Errorf(entity.TooLarge, "a payload may have at most %d bytes", MaxPayloadBytes)
+		return errPayloadTooLarge.With(MaxPayloadBytes)
 	}
 	return nil
 }
@@ -97,7 +98,7 @@ func UnmarshalProto(b []byte, m proto.Message) error {
 }
 
 func wrongTypeError(m proto.Message) error {
-	return entity.Errorf(entity.Invalid, "the bytes are not a protobuf message %s", m.ProtoReflect().Descriptor().Name())
+	return errMalformedProtobuf.With(m.ProtoReflect().Descriptor().Name())
 }
 
 // unmarshalChecked is UnmarshalProto with a memory budget, like unmarshalJSON. The library
@@ -111,9 +112,9 @@ func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 	sound := wellFormedWithin(b, m, &found)
 	switch *room = found.budget; {
 	case *room < 0, found.unknown > maxUnknown:
-		return errTooManyParts
+		return errRequestTooComplex
 	case sound && found.stray: // Features store parts of requests, and would keep it past all their limits.
-		return entity.Errorf(entity.Invalid, "the request has a field that this server does not know")
+		return errUnknownProtobufField
 	case !sound || unmarshal(b, m) != nil:
 		return wrongTypeError(m)
 	}
@@ -132,7 +133,7 @@ type parser struct {
 // fieldError reports an error in the field that is being read.
 func (p *parser) fieldError(format string, args ...any) {
 	if p.err == nil {
-		p.err = fmt.Errorf("%s %s", p.fieldPath(""), fmt.Sprintf(format, args...))
+		p.err = entity.ErrFieldInvalid.With(p.fieldPath(""), fmt.Sprintf(format, args...))
 	}
 }
 
@@ -176,12 +177,21 @@ func (p *parser) message(pl *messageInfo) {
 		}
 		if both := set & f.oneofSiblings; both != 0 {
 			rival := pl.fields[bits.TrailingZeros64(both)]
-			p.err = fmt.Errorf("%s and %s cannot be used together", p.fieldPath(rival.name), p.fieldPath(f.name))
+			p.err = entity.ErrFieldInvalid.With(p.fieldPath(f.name), "cannot be used together with "+p.fieldPath(rival.name))
 			return
 		}
 		set |= f.bit
 		p.value(f)
 	}
+}
+
+// fieldNames lists the message's fields for an error message.
+func (pl *messageInfo) fieldNames() string {
+	names := make([]string, len(pl.fields))
+	for i, f := range pl.fields {
+		names[i] = f.name
+	}
+	return cmp.Or(strings.Join(names, ", "), "(none)")
 }
 
 // maxNameShown bounds how much of an unknown field name an error quotes.
@@ -196,11 +206,11 @@ func (p *parser) field(pl *messageInfo, seen *uint64) *fieldInfo {
 	}
 	f := pl.byName[string(key)]
 	if f == nil {
-		p.err = fmt.Errorf("there is no field %q", p.fieldPath(string(key[:min(len(key), maxNameShown)])))
+		p.err = errUnknownField.With(p.fieldPath(string(key[:min(len(key), maxNameShown)])), pl.fieldNames())
 		return nil
 	}
 	if *seen&f.bit != 0 {
-		p.err = fmt.Errorf("%s occurs twice", p.fieldPath(f.name))
+		p.err = entity.ErrFieldInvalid.With(p.fieldPath(f.name), "occurs twice")
 		return nil
 	}
 	*seen |= f.bit
@@ -228,7 +238,7 @@ func (p *parser) value(f *fieldInfo) {
 // element reads one value and writes it after its tag.
 func (p *parser) element(f *fieldInfo) {
 	if p.budget -= f.memoryCost; p.budget < 0 {
-		p.err = errTooManyParts
+		p.err = errRequestTooComplex
 		return
 	}
 	p.out = binary.AppendUvarint(p.out, f.tag)
@@ -454,7 +464,7 @@ func (p *parser) eventType(f *fieldInfo) uint32 {
 	number, known := bodies().byName[string(name)]
 	if !known {
 		if p.err == nil {
-			p.err = fmt.Errorf("%s must be the name of a type of event", p.fieldPath(f.name))
+			p.err = entity.ErrFieldInvalid.With(p.fieldPath(f.name), "must be the name of an event type")
 		}
 		return 0
 	}

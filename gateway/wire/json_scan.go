@@ -31,7 +31,7 @@ type scanner struct {
 // fail reports an error at the current byte.
 func (s *scanner) fail(format string, args ...any) {
 	if s.err == nil {
-		s.err = fmt.Errorf("the JSON is malformed at byte %d: %s", s.i, fmt.Sprintf(format, args...))
+		s.err = errMalformedJSON.With(s.i, fmt.Sprintf(format, args...))
 	}
 }
 
@@ -63,7 +63,7 @@ func (s *scanner) enter(open byte) bool {
 		return false
 	}
 	if s.depth == s.max {
-		s.fail("it is nested too deeply")
+		s.fail("the value is nested too deeply")
 		return false
 	}
 	s.depth++

@@ -58,8 +58,6 @@ const MaxPartsBytes = 256 << 10
 // maxUnknown bounds the unknown fields in the content of a request. Each costs every later reading an allocation. 256: two for each entity of a text.
 const maxUnknown = 256
 
-var errTooManyParts = entity.Errorf(entity.TooLarge, "the request has too many parts; send fewer at a time")
-
 // UnmarshalRequest is Unmarshal for requests of clients. It refuses a request whose parts
 // would take more than MaxPartsBytes, before it allocates anything for them. It returns an
 // estimate of the memory that the request takes, in bytes.

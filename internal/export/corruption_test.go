@@ -24,7 +24,7 @@ func (b badBlock) Scan(lower, upper []byte, reverse bool, yield func(key, val []
 		return !bad && yield(key, val)
 	})
 	if bad {
-		return entity.Errorf(entity.Damaged, "a block is damaged")
+		return &entity.Error{Code: entity.Damaged, Msg: "a block is damaged"}
 	}
 	return err
 }
@@ -32,7 +32,7 @@ func (b badBlock) Scan(lower, upper []byte, reverse bool, yield func(key, val []
 func (b badBlock) Get(key []byte) ([]byte, bool, error) {
 	val, ok, err := b.Reader.Get(key)
 	if bytes.Contains(val, []byte(b.text)) {
-		return nil, false, entity.Errorf(entity.Damaged, "a block is damaged")
+		return nil, false, &entity.Error{Code: entity.Damaged, Msg: "a block is damaged"}
 	}
 	return val, ok, err
 }

@@ -84,7 +84,7 @@ func hashOfSettings(cfg config.Config) string {
 			fmt.Fprintln(hash, key, flat[key])
 		}
 		if parts[0] == "tenants" && slices.Contains([]string{"webhook", "scanner", "push"}, parts[2]) {
-			fmt.Fprintln(hash, key, fmt.Sprint(flat[key]) != "") // Addresses and paths may differ between machines.
+			fmt.Fprintln(hash, key, flat[key] != `""`) // Addresses and paths may differ between machines.
 		}
 	}
 	fmt.Fprintln(hash, cfg.Files.S3.Bucket, cfg.Backup.Schedule, cfg.Backup.S3.Bucket, cfg.Backup.S3.Prefix)

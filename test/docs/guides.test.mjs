@@ -307,7 +307,7 @@ test('the function for sync brings a device up to date', async (reader) => {
 });
 
 test('the types can be installed from the server, and find a mistake', async (reader) => {
-  const [install, typed] = await codeBlocks('calls');
+  const [install, typed] = await codeBlocks('requests');
   await reader.adds('package.json', '{"type": "module"}');
   await reader.runs(install.code.replace(defaultAddress, address()));
   await reader.adds(

@@ -18,7 +18,7 @@ func TestConsents_WithdrawalDuringImport(t *testing.T) {
 	imports := entity.Feature{Name: "imports", Parts: []entity.Part{
 		entity.Before(func(tx *entity.Tx, _ *pb.ChangeProfileRequest) error {
 			if !user.Consented(tx, user.ImportContacts) {
-				return entity.Errorf(entity.Denied, "not agreed")
+				return &entity.Error{Code: entity.Denied, Msg: "not agreed"}
 			}
 			return nil
 		}),

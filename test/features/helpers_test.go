@@ -168,14 +168,14 @@ type failingReader struct {
 
 func (h failingReader) Get(key []byte) ([]byte, bool, error) {
 	if entity.RefOfKey(key) == h.of {
-		return nil, false, entity.Errorf(entity.Damaged, "a block cannot be read")
+		return nil, false, &entity.Error{Code: entity.Damaged, Msg: "a block cannot be read"}
 	}
 	return h.Reader.Get(key)
 }
 
 func (h failingReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	if entity.RefOfKey(lower) == h.of {
-		return entity.Errorf(entity.Damaged, "a block cannot be read")
+		return &entity.Error{Code: entity.Damaged, Msg: "a block cannot be read"}
 	}
 	return h.Reader.Scan(lower, upper, reverse, yield)
 }

@@ -38,7 +38,7 @@ var gamesFeature = entity.Feature{Name: "games", Parts: []entity.Part{
 
 func validateSix(value string) error {
 	if value != "6" {
-		return entity.Errorf(entity.Invalid, "dice show 6")
+		return &entity.Error{Code: entity.Invalid, Msg: "dice show 6"}
 	}
 	return nil
 }

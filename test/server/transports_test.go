@@ -3,6 +3,7 @@ package server_test
 import (
 	"context"
 	"errors"
+	"reflect"
 	"testing"
 	"time"
 
@@ -81,7 +82,7 @@ func TestTransports_ReturnSameResults(t *testing.T) {
 			case call.refused == 0:
 				must(t, err)
 				must(t, wantErr)
-			case !errors.As(err, &refusal) || !errors.As(wantErr, &wantRefusal) || *refusal != *wantRefusal || refusal.Code != call.refused:
+			case !errors.As(err, &refusal) || !errors.As(wantErr, &wantRefusal) || !reflect.DeepEqual(refusal, wantRefusal) || refusal.Code != call.refused:
 				t.Errorf("%s %s over %s is refused with %+v, over HTTP with %+v, want code %d", call.method, call.request, transport, err, wantErr, call.refused)
 			}
 		}

@@ -189,7 +189,7 @@ browserTest(
     await button(ann.page, 'Guest list').click();
     const field = sheet(ann).getByRole('textbox', { name: 'Check-in code' });
     for (const [typed, said] of [
-      ['1-AAAA', 'This is nobody with a seat'],
+      ['1-AAAA', 'No matching reservation was found'],
       [code.toLowerCase(), 'Bob is checked in · + 1 guest'],
       [code, 'Bob already checked in'],
     ]) {
@@ -227,7 +227,7 @@ browserTest(
     await sheet(ann).getByLabel('Название').fill('Ночной заплыв');
     await sheet(ann).getByLabel('Начало').fill(`${night}T02:30`);
     await button(sheet(ann), 'Создать').click();
-    await sheet(ann).getByRole('alert').getByText('В эту ночь нет времени 02:30').waitFor();
+    await sheet(ann).getByRole('alert').getByText('времени 02:30 в этот день нет').waitFor();
     await looked(fixture, ann, 'refused');
     await ann.page.keyboard.press('Escape');
     await button(ann.page, 'Новое мероприятие').click();

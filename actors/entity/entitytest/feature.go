@@ -70,7 +70,7 @@ func Feature() entity.Feature {
 		entity.Query(look),
 		entity.Query(func(v *entity.View, _ *SumRequest) (*SumResponse, error) {
 			if v.Caller().User == "eve" {
-				return nil, entity.Errorf(entity.Denied, "eve may not see it")
+				return nil, &entity.Error{Code: entity.Denied, Reason: "test", Msg: "eve may not see it"}
 			}
 			return &SumResponse{Sum: uint64(sum.Of(v))}, nil
 		}),
@@ -196,7 +196,7 @@ func read(v entity.Viewer, a *Act, reply *DoResponse) error {
 	case *Act_Panic:
 		panic(what.Panic)
 	case *Act_Refuse:
-		return entity.Errorf(entity.Code(what.Refuse), "this was asked for")
+		return &entity.Error{Code: entity.Code(what.Refuse), Reason: "test", Msg: "this was asked for"}
 	case *Act_Read:
 		for i := range what.Read {
 			counts.Has(v, CountKey{Text: "r" + strconv.Itoa(int(i))})

@@ -51,7 +51,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return &pb.ExportResponse{Times: times}, nil
 	}
 	if again := nextExportAt(tx, last); again != 0 {
-		return nil, errExportRequestedRecently.With(user.FormatTime(again))
+		return nil, errExportRequestedRecently.With(user.TimeLabel(again))
 	}
 	from := tx.MaxNow().Add(exportDelay.Of(tx))
 	if exportDelay.Of(tx) == 0 {
@@ -130,7 +130,7 @@ func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadE
 		case times == nil:
 			return nil, errExportNotFound
 		case tx.Now().UnixMilli() < times.From:
-			return nil, errExportNotReady.With(user.FormatTime(times.From))
+			return nil, errExportNotReady.With(user.TimeLabel(times.From))
 		}
 	}
 	if !req.Silent {

@@ -68,7 +68,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return nil, err
 	}
 	stepsDown := req.UserId == me.UserId && me.Role == pb.Role_ADMIN && req.Role == pb.Role_MEMBER
-	if err := conversation.RequireOwner(me, "promote or demote members"); err != nil && !stepsDown {
+	if err := conversation.RequireOwner(me); err != nil && !stepsDown {
 		return nil, err
 	}
 	them, err := find(tx, req.UserId)
@@ -161,11 +161,11 @@ func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
 }
 
 func dissolve(tx *entity.Tx, _ *pb.DissolveRequest) (*pb.DissolveResponse, error) {
-	info, me, err := require(tx)
+	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireOwner(me, "delete the "+conversation.Noun(info)); err != nil {
+	if err := conversation.RequireOwner(me); err != nil {
 		return nil, err
 	}
 	disband(tx)

@@ -134,7 +134,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 	if err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireOwner(me, "delete the room"); err != nil {
+	if err := conversation.RequireOwner(me); err != nil {
 		return nil, err
 	}
 	for _, s := range rosterOf(tx).staff {

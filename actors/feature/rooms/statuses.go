@@ -151,7 +151,7 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStatusRequest, standing
 	case max(old, req.Kind) < pb.RoomStatus_ADMIN, req.UserId == me.UserId && req.Kind == pb.RoomStatus_KIND_UNSPECIFIED:
 		return nil
 	}
-	if err := conversation.RequireOwner(me, "appoint and dismiss admins"); err != nil || req.Kind <= old {
+	if err := conversation.RequireOwner(me); err != nil || req.Kind <= old {
 		return err
 	}
 	if req.Kind == pb.RoomStatus_OWNER && old != pb.RoomStatus_ADMIN {

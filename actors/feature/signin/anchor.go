@@ -131,7 +131,7 @@ func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
 // are exempt.
 func requireNotNextAnchor(v entity.Viewer, c *pb.Credential) error {
 	if c != nil && same(nextAnchor(v), c) && v.Caller().Key() == "" {
-		return errCredentialLocked.With(user.FormatTime(formerAnchor(v).Until))
+		return errCredentialLocked.With(user.TimeLabel(formerAnchor(v).Until))
 	}
 	return nil
 }

@@ -143,7 +143,7 @@ func requireTrusted(v entity.Viewer) error {
 		return err
 	}
 	if device, _ := user.KnownDevices.Get(v, thisDevice(v)); user.OnProbation(v, device) {
-		return errDeviceNotTrusted.With(user.FormatTime(device.TrustedAt))
+		return errDeviceNotTrusted.With(user.TimeLabel(device.TrustedAt))
 	}
 	return nil
 }

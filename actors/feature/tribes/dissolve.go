@@ -13,7 +13,7 @@ var grace = policy.NewDuration("tribe_grace_period", 7*day, policy.Setting[time.
 	About: "is how long a dissolved tribe stays readable and can be restored by its owner. The default is 7 days because most users visit at least once a week."})
 
 func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeResponse, error) {
-	info, err := requireOwner(tx, "delete the tribe")
+	info, err := requireOwner(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeRespo
 }
 
 func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse, error) {
-	info, err := requireOwner(tx, "restore the tribe")
+	info, err := requireOwner(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -70,12 +70,12 @@ func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyD
 	return &pb.NotifyDissolvedResponse{}, nil
 }
 
-func requireOwner(tx *entity.Tx, act string) (*pb.Conversation, error) {
+func requireOwner(tx *entity.Tx) (*pb.Conversation, error) {
 	info, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	return info, conversation.RequireOwner(me, act)
+	return info, conversation.RequireOwner(me)
 }
 
 // freeze makes the tribe read-only and records the end of its grace period, in Unix milliseconds. Zero

@@ -19,10 +19,10 @@ import (
 	"kith/loadtest/result"
 )
 
-// Format is the version of the JSON of a comparison.
+// Format is the version of Comparison's JSON format.
 const Format = 1
 
-// A Comparison is the loads, the servers, and what each has achieved.
+// A Comparison holds the results of every workload on every server.
 type Comparison struct {
 	Format  int              `json:"comparison_format"`
 	Began   time.Time        `json:"began"`
@@ -32,12 +32,12 @@ type Comparison struct {
 	Skipped []SkippedServer  `json:"skipped,omitempty"`
 }
 
-// An Entry is a server that takes part.
+// An Entry holds one server's results.
 type Entry struct {
 	servers.Kind
 	Version  string              `json:"version"`
-	Commit   string              `json:"commit,omitempty"` // of Kith, if its build knows it
-	Outcomes map[string]*Outcome `json:"loads"`            // by the key of a load; none for one that it cannot serve
+	Commit   string              `json:"commit,omitempty"` // Kith only
+	Outcomes map[string]*Outcome `json:"loads"`            // by Load.Key; omits unsupported workloads
 }
 
 // SkippedServer is a server that is not installed.
@@ -46,18 +46,18 @@ type SkippedServer struct {
 	Why  string `json:"why"`
 }
 
-// An Outcome is all rounds of one load on one server. It ends with the first round that fails, and then has no figures at all: those of
-// its other rounds would pass for a result.
+// An Outcome holds all rounds of one workload on one server. If a round fails, earlier metrics are
+// discarded so that they cannot be mistaken for a valid result.
 type Outcome struct {
 	Failed   string           `json:"failed,omitempty"`
 	Medians  []Spread         `json:"medians,omitempty"`
 	Rounds   []result.Figures `json:"rounds,omitempty"`
-	Warnings []string         `json:"warnings,omitempty"` // who else has used the processors
+	Warnings []string         `json:"warnings,omitempty"` // about CPU contention
 
 	err error
 }
 
-// A Spread is one figure of all rounds.
+// A Spread is the median and range of one metric across all rounds.
 type Spread struct {
 	Name   string      `json:"name"`
 	Unit   result.Unit `json:"unit"`
@@ -66,27 +66,27 @@ type Spread struct {
 	High   float64     `json:"high"`
 }
 
-// roundTimeout is how much longer than its plan a round may take: to start a server, to connect, and to wait for what is lost.
+// roundTimeout is the extra time that a round gets for server startup, ramp-up and draining.
 const roundTimeout = 4 * time.Minute
 
-// Run compares those of the servers that are installed. Their stores are below dir, and progress gets a line for each run. It fails only if
-// it is interrupted, or if there is nobody to compare.
+// Run runs each workload on each installed server. It stores the servers' data under dir and writes one
+// line per run to progress. It returns an error only if it is interrupted or no server is installed.
 //
-// Each run has a new server, which is alone. The servers take turns within each load and round, each round from another one on, so that a
-// machine that is slower for a while is so for all.
+// Every run gets a fresh server, and only one server runs at a time. The order rotates between rounds, so
+// a temporary slowdown of the machine affects all servers equally.
 func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, progress io.Writer) (*Comparison, error) {
 	c := &Comparison{Format: Format, Began: time.Now().UTC().Truncate(time.Second), Machine: machine.Describe(), Loads: loads}
 	c.Machine = append(c.Machine, result.Setting{Name: "file system", Value: machine.Disk(cmp.Or(dir, os.TempDir()))})
 	for _, k := range kinds {
 		if version, err := k.Version(ctx); err != nil {
 			c.Skipped = append(c.Skipped, SkippedServer{k.Name, err.Error()})
-			fmt.Fprintf(progress, "%s is skipped: %v\n", k.Name, err)
+			fmt.Fprintf(progress, "skipping %s: %v\n", k.Name, err)
 		} else {
 			c.Entries = append(c.Entries, &Entry{Kind: k, Version: version, Outcomes: map[string]*Outcome{}})
 		}
 	}
 	if len(c.Entries) == 0 {
-		return nil, exit.Errorf(exit.Usage, "none of these servers is installed; bench/peers/README.md says how to get them")
+		return nil, exit.Errorf(exit.Usage, "none of these servers is installed; see bench/peers/README.md")
 	}
 	for _, l := range loads {
 		for round := range l.Rounds {
@@ -94,7 +94,7 @@ func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, pr
 			for _, e := range slices.Concat(c.Entries[first:], c.Entries[:first]) {
 				said := e.round(ctx, l, dir)
 				if ctx.Err() != nil {
-					return nil, exit.Errorf(exit.Stopped, "the comparison was interrupted, so it has no result")
+					return nil, exit.Errorf(exit.Stopped, "the comparison was interrupted")
 				}
 				if said != "" {
 					fmt.Fprintf(progress, "%s, round %d of %d, %s: %s\n", l.Key, round+1, l.Rounds, e.Name, said)
@@ -105,7 +105,7 @@ func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, pr
 	return c, nil
 }
 
-// Err returns the first failure of Kith. That of another server is a result.
+// Err returns Kith's first failure. Failures of other servers only appear in the report.
 func (c *Comparison) Err() error {
 	for _, e := range c.Entries {
 		for _, l := range c.Loads {
@@ -117,7 +117,7 @@ func (c *Comparison) Err() error {
 	return nil
 }
 
-// round runs a load once more, and says in a few words how it went. It says nothing if there is nothing to run.
+// round runs one round of l and returns a short summary, or "" if the round is skipped.
 func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	if e.OnlyPairs && l.plan.Users == 0 {
 		return ""
@@ -148,7 +148,7 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 
 func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadtest.Report, err error) {
 	plan := l.plan
-	ctx, cancel := context.WithTimeoutCause(ctx, plan.Duration+2*plan.Warmup+roundTimeout, exit.Errorf(exit.Server, "the run has not ended in time"))
+	ctx, cancel := context.WithTimeoutCause(ctx, plan.Duration+2*plan.Warmup+roundTimeout, exit.Errorf(exit.Server, "the run timed out"))
 	defer cancel()
 	running, err := e.Start(ctx, servers.Options{Dir: dir, Connections: l.people(), Idle: plan.Connections > 0})
 	if err != nil {
@@ -157,12 +157,12 @@ func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadte
 	plan.Codec = running.Codec
 	report, err = l.run(ctx, running.Server, plan)
 	if err == nil && plan.Connections == 0 && (report.Acked != report.Sent || report.E2EP50Ms == nil) {
-		err = exit.Errorf(exit.Server, "the server has stalled: it has acknowledged %d of %d messages, and maybe none in time", report.Acked, report.Sent)
+		err = exit.Errorf(exit.Server, "the server stalled: it acknowledged %d of %d messages, possibly none during the measurement", report.Acked, report.Sent)
 	}
 	return report, errors.Join(running.Server.Diagnose(ctx, err), running.Stop())
 }
 
-// medians returns the spread of each figure that all rounds have.
+// medians returns the median and range of each metric that is present in every round.
 func medians(rounds []result.Figures) (all []Spread) {
 	for _, f := range rounds[0] {
 		var values []float64
@@ -179,7 +179,7 @@ func medians(rounds []result.Figures) (all []Spread) {
 	return all
 }
 
-// spread returns a figure of a load, if the server has it.
+// spread looks up a metric in the server's results for l.
 func (e *Entry) spread(l Load, figure string) (Spread, bool) {
 	if o := e.Outcomes[l.Key]; o != nil {
 		if i := slices.IndexFunc(o.Medians, func(s Spread) bool { return s.Name == figure }); i >= 0 {

@@ -15,13 +15,13 @@ import (
 	"kith/loadtest/result"
 )
 
-// A table has a title, and its first row has those of the columns.
+// A table is a titled grid whose first row is the header.
 type table struct {
 	title string
 	rows  [][]string
 }
 
-// Text returns the comparison for a terminal.
+// Text formats the comparison for a terminal.
 func (c *Comparison) Text() []byte {
 	var out bytes.Buffer
 	for _, l := range c.Loads {
@@ -31,14 +31,14 @@ func (c *Comparison) Text() []byte {
 		for _, row := range t.rows {
 			fmt.Fprintf(columns, "  %s\n", strings.Join(row, "\t"))
 		}
-		_ = columns.Flush() // A buffer does not fail.
+		_ = columns.Flush() // Writing to a buffer cannot fail.
 		out.WriteByte('\n')
 	}
 	fmt.Fprintf(&out, "%s\n\n%s\n", strings.Join(c.notes(), "\n"), c.conditions())
 	return out.Bytes()
 }
 
-// Markdown returns a summary of the medians, and then all that Text has.
+// Markdown formats the comparison as a summary table followed by the detailed results.
 func (c *Comparison) Markdown() []byte {
 	var out bytes.Buffer
 	tables := []table{c.summary()}
@@ -58,12 +58,12 @@ func (c *Comparison) Markdown() []byte {
 	return out.Bytes()
 }
 
-// plotWidth is that of a README on most screens, in pixels. It has room for two groups of bars.
+// plotWidth is the typical width of a rendered README in pixels. It fits two bar groups.
 const plotWidth = 880
 
-// SVG returns the figures of the summary as bars, the best one first.
+// SVG renders the summary as bar charts, sorted from best to worst.
 func (c *Comparison) SVG() []byte {
-	bars := plot.Bars{Title: "Side by side", Note: "The same people and messages for each server. A message is done when it is acknowledged and delivered.",
+	bars := plot.Bars{Title: "Side by side", Note: "Every server gets the same workload. A message completes when it is acknowledged and delivered.",
 		Footer: c.conditions()}
 	for _, l := range c.Loads {
 		for _, column := range l.columns {
@@ -99,7 +99,7 @@ func (c *Comparison) bars(l Load, col column) plot.Group {
 	return g
 }
 
-// newTable returns a table with the columns that say who is who.
+// newTable returns a table with one row per server, showing its name and durability.
 func (c *Comparison) newTable(title string) table {
 	t := table{title, [][]string{{"Server", "Synced"}}}
 	for _, e := range c.Entries {
@@ -151,7 +151,7 @@ func (c *Comparison) addColumn(t table, title string, l Load, figure string, tex
 	}
 }
 
-// notes returns sentences about each server: how it is set up, and what went wrong.
+// notes describes each server's configuration, failures and warnings.
 func (c *Comparison) notes() (all []string) {
 	for _, e := range c.Entries {
 		all = append(all, fmt.Sprintf("%s (%s): %s", e.Name, strings.TrimSpace(fmt.Sprintf("%s %.8s", e.Version, e.Commit)), e.SetUp))
@@ -160,7 +160,7 @@ func (c *Comparison) notes() (all []string) {
 		spoiled, warning := []string(nil), ""
 		for _, l := range c.Loads {
 			if o := e.Outcomes[l.Key]; e.failed(l) {
-				all = append(all, fmt.Sprintf("%s has failed %s in %s", e.Name, l.Key, o.Failed))
+				all = append(all, fmt.Sprintf("%s failed %s in %s", e.Name, l.Key, o.Failed))
 			} else if o != nil && len(o.Warnings) > 0 {
 				spoiled, warning = append(spoiled, l.Key), o.Warnings[0]
 			}
@@ -180,15 +180,15 @@ func (c *Comparison) conditions() string {
 	for _, s := range c.Machine {
 		m[s.Name] = s.Value
 	}
-	text := fmt.Sprintf("Measured on %s with Linux %s, %s, and %s cores (%s), which a server shares with the load. CPU and memory are those of all "+
-		"its processes.", c.Began.Format(time.DateOnly), m["kernel"], m["file system"], m["cores"], m["processor"])
+	text := fmt.Sprintf("Measured on %s with Linux %s, %s, and %s cores (%s), shared by the server and the load generator. CPU and memory cover all "+
+		"server processes.", c.Began.Format(time.DateOnly), m["kernel"], m["file system"], m["cores"], m["processor"])
 	if p := c.Loads[0].plan; p.Connections == 0 {
-		text += fmt.Sprintf(" Texts have %d bytes, and a round measures for %v after %v.", p.Size, p.Duration, p.Warmup)
+		text += fmt.Sprintf(" Messages are %d bytes. Each round runs for %v after a %v warm-up.", p.Size, p.Duration, p.Warmup)
 	}
-	return text + " A server that is synced has a message on the disk before it acknowledges it."
+	return text + " Synced means that the server fsyncs a message before acknowledging it."
 }
 
-// maxFailureRunes is how much of an error a table shows. The oracle's verdict and its first example fit.
+// maxFailureRunes truncates errors in the report, leaving room for the oracle's summary and first example.
 const maxFailureRunes = 500
 
 func oneLine(err error) string {

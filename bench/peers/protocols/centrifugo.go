@@ -9,12 +9,12 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// Centrifugo is a client of Centrifugo, with protobuf on a WebSocket. Its token subscribes it to the channel, and it publishes there
-// itself, without a back end. It receives its own messages.
+// Centrifugo is a Centrifugo client that uses protobuf over WebSocket. Its token subscribes it to Channel,
+// and it publishes directly, without a backend. It receives its own messages.
 type Centrifugo struct {
 	Token, Channel string
 
-	request, command []byte // reused
+	request, command []byte // scratch buffers
 }
 
 // Field numbers of github.com/centrifugal/protocol, client.proto.
@@ -26,7 +26,7 @@ const (
 	pushPublication, publicationData          = 4, 4
 )
 
-// connectID is the id of the first command. Those of the messages follow it.
+// connectID is the ID of the connect command. Publish commands use the subsequent IDs.
 const connectID = 1
 
 // Hello implements simclient.PeerProtocol.
@@ -44,7 +44,7 @@ func (c *Centrifugo) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 // Read implements simclient.PeerProtocol.
 func (c *Centrifugo) Read(b []byte, e simclient.PeerHandler) (int, error) { return readSocket(c, b, e) }
 
-// appendCommand appends the frame of a command with c.request.
+// appendCommand appends a command frame whose body is c.request.
 func (c *Centrifugo) appendCommand(dst []byte, id uint64, kind protowire.Number) []byte {
 	const tags = 2 // bytes
 	b := binary.AppendUvarint(c.command[:0], uint64(tags+protowire.SizeVarint(id)+protowire.SizeBytes(len(c.request))))
@@ -73,7 +73,7 @@ func (c *Centrifugo) message(replies []byte, e simclient.PeerHandler) error {
 }
 
 func (c *Centrifugo) reply(b []byte, e simclient.PeerHandler) error {
-	if len(b) == 0 { // A ping, whose answer is an empty command.
+	if len(b) == 0 { // Reply to a ping with an empty command.
 		e.Send(appendSocketFrame(nil, wire.Binary, []byte{0}))
 		return nil
 	}
@@ -90,7 +90,7 @@ func (c *Centrifugo) reply(b []byte, e simclient.PeerHandler) error {
 	}
 }
 
-// field returns the bytes of a field of a protobuf message, or nil if it has none.
+// field returns the raw value of a field in the protobuf message b, or nil if it is absent.
 func field(b []byte, want protowire.Number) []byte {
 	for len(b) > 0 {
 		got, kind, tag := protowire.ConsumeTag(b)

@@ -8,10 +8,10 @@ package protocols
 
 import "fmt"
 
-// unexpected returns the error for a frame that no load expects, which is usually a refusal.
+// unexpected returns an error that quotes an unexpected frame, which is usually a server error.
 func unexpected(frame []byte) error { return fmt.Errorf("the server sent %.200q", frame) }
 
-// number reads the decimal number at the beginning of b.
+// number parses the leading decimal digits of b.
 func number(b []byte) (n uint64) {
 	for _, c := range b {
 		if c < '0' || c > '9' {

@@ -6,8 +6,8 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// MQTT is a client of MQTT 5, with a topic for each conversation and "at least once" in both directions. It does not receive its own
-// messages.
+// MQTT is an MQTT 5 client that uses one topic per conversation and QoS 1 in both directions. It does not
+// receive its own messages.
 type MQTT struct {
 	Name, Topic string
 
@@ -15,11 +15,11 @@ type MQTT struct {
 	answer [4]byte
 }
 
-// The first bytes of packets.
+// The first header byte of each packet type.
 const (
 	mqttConnect    = 0x10
 	mqttConnected  = 0x20
-	mqttPublish    = 0x32 // at least once
+	mqttPublish    = 0x32 // QoS 1
 	mqttPublished  = 0x40
 	mqttSubscribe  = 0x82
 	mqttSubscribed = 0x90
@@ -30,20 +30,21 @@ const (
 	mqttCleanStart  = 0x02
 	mqttAtLeastOnce = 0x01
 	mqttNoLocal     = 0x04
-	mqttRefusals    = 0x80 // the first reason code that is one
+	mqttRefusals    = 0x80 // lowest reason code that indicates an error
 
-	// mqttReceiveMaximum is the property with the most deliveries that may be unanswered. Without it mosquitto allows only 20.
+	// mqttReceiveMaximum is the property that limits unacknowledged deliveries. Mosquitto's default is
+	// only 20.
 	mqttReceiveMaximum = 0x21
 )
 
-// packetID returns the id of the nth message. It has two bytes and is never 0.
+// packetID returns the nonzero packet identifier for the nth message.
 func packetID(n uint64) uint16 { return uint16(n%0xFFFF + 1) }
 
-// Hello implements simclient.PeerProtocol. The subscription need not wait for the answer to the login.
+// Hello implements simclient.PeerProtocol. It pipelines CONNECT and SUBSCRIBE.
 func (m *MQTT) Hello() []byte {
-	connect := append(appendString(nil, "MQTT"), mqttVersion, mqttCleanStart, 0, 0) // No pings.
+	connect := append(appendString(nil, "MQTT"), mqttVersion, mqttCleanStart, 0, 0) // Keep-alive is off.
 	connect = appendString(append(connect, 3, mqttReceiveMaximum, 0xFF, 0xFF), m.Name)
-	subscribe := append(appendString([]byte{0, 1, 0}, m.Topic), mqttAtLeastOnce|mqttNoLocal) // Its id is 1, and it has no properties.
+	subscribe := append(appendString([]byte{0, 1, 0}, m.Topic), mqttAtLeastOnce|mqttNoLocal) // Packet ID 1, no properties.
 	return append(packet(mqttConnect, connect), packet(mqttSubscribe, subscribe)...)
 }
 
@@ -68,7 +69,7 @@ func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 			e.Send(m.answer[:])
 			return n, e.Received(body.rest)
 		}
-	case mqttPublished: // The standard demands that these come in order. A reason may be left out.
+	case mqttPublished: // MQTT guarantees PUBACK order. The reason code is optional.
 		if body.number(2) == uint64(packetID(m.acked)) && body.number(1) < mqttRefusals {
 			m.acked++
 			return n, e.Acked(m.acked - 1)

@@ -8,18 +8,19 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// NATS is a client of NATS. It publishes to its conversation's subject, which a stream stores and acknowledges, and subscribes to the
-// same subject. That is cheaper than a consumer, and a message can arrive before it is stored. It does not receive its own messages.
+// NATS is a NATS client. It publishes to its conversation's subject, where a stream stores and
+// acknowledges each message, and subscribes to that subject directly. This is cheaper than a JetStream
+// consumer, but a message can arrive before it is stored. The client does not receive its own messages.
 //
-// All acknowledgements come to one subject, and in order, because they come from one stream. A subject for each message, as the usual
-// clients have it, would miss the server's cache of subjects each time.
+// All acks use one reply subject and arrive in order, because they come from one stream. The standard
+// clients use a reply subject per message, which always misses the server's subject cache.
 type NATS struct {
 	Name, Token, Subject string
 
 	acked uint64
 }
 
-// The ids of its subscriptions.
+// Subscription IDs.
 const (
 	natsMessages = '1'
 	natsAnswers  = '2'
@@ -48,7 +49,7 @@ func (c *NATS) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	}
 	n := len(line) + len(lineEnd)
 	switch verb, args, _ := bytes.Cut(line, []byte{' '}); string(verb) {
-	case "MSG": // subject, subscription, perhaps a subject for replies, size
+	case "MSG": // MSG <subject> <sid> [reply-to] <size>
 		size := number(args[bytes.LastIndexByte(args, ' ')+1:])
 		if uint64(len(rest)) < size+uint64(len(lineEnd)) {
 			return 0, nil
@@ -70,7 +71,7 @@ func (c *NATS) message(subscription, payload []byte, e simclient.PeerHandler) er
 	if len(subscription) > 0 && subscription[0] == natsMessages {
 		return e.Received(payload)
 	}
-	if !bytes.HasPrefix(payload, []byte(`{"stream":`)) { // A refusal begins with its error.
+	if !bytes.HasPrefix(payload, []byte(`{"stream":`)) { // An error response starts with "error" instead.
 		return unexpected(payload)
 	}
 	c.acked++

@@ -2,10 +2,10 @@ package protocols
 
 import "encoding/binary"
 
-// MQTT and WuKongIM frame their packets alike: a byte with the type in its upper half, the size of the body as a varint, and the body.
-// Numbers are big endian, and a string begins with its size in two bytes.
+// MQTT and WuKongIM use the same framing: one byte with the type in its high four bits, the body length as
+// a varint, and the body. Integers are big-endian, and strings have a two-byte length prefix.
 
-// appendHead appends what comes before the body of a packet.
+// appendHead appends a packet header.
 func appendHead(dst []byte, first byte, bodyBytes int) []byte {
 	return binary.AppendUvarint(append(dst, first), uint64(bodyBytes))
 }
@@ -18,7 +18,7 @@ func appendString(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
 }
 
-// nextPacket splits the first packet off b. n is 0 if b does not hold a whole one.
+// nextPacket parses the first packet in b. n is its length, or 0 if it is incomplete.
 func nextPacket(b []byte) (first byte, content packetReader, n int) {
 	if len(b) < 2 {
 		return 0, packetReader{}, 0

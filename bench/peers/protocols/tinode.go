@@ -9,8 +9,8 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// Tinode is a client of Tinode, with JSON on a WebSocket. It attaches to one topic. It does not receive its own messages, and sends no
-// receipts.
+// Tinode is a Tinode client that uses JSON over WebSocket and attaches to one topic. It neither receives
+// its own messages nor sends receipts.
 type Tinode struct {
 	APIKey, Token, Topic string
 
@@ -23,7 +23,7 @@ const TinodeHi = `{"hi":{"id":"hi","ver":"0.25"}}`
 // Hello implements simclient.PeerProtocol.
 func (t *Tinode) Hello() []byte { return upgrade("/v0/channels?apikey="+t.APIKey, "") }
 
-// AppendMessage implements simclient.PeerProtocol. A sealed text has nothing that must be escaped.
+// AppendMessage implements simclient.PeerProtocol. The oracle's texts never need escaping.
 func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	b := strconv.AppendUint(append(t.scratch[:0], `{"pub":{"id":"`...), n, 10)
 	b = append(append(append(b, `","topic":"`...), t.Topic...), `","noecho":true,"content":"`...)
@@ -44,7 +44,7 @@ func (t *Tinode) attach(e simclient.PeerHandler) {
 	e.Send(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"sub":{"id":"sub","topic":%q}}`, t.Topic)))
 }
 
-// message relies on the order in which the server writes the members of an object.
+// message handles one server message. It relies on the order of the server's JSON keys.
 func (t *Tinode) message(b []byte, e simclient.PeerHandler) error {
 	if bytes.HasPrefix(b, []byte(`{"data":`)) {
 		return e.Received(between(b, `"content":"`, `"`))
@@ -55,7 +55,7 @@ func (t *Tinode) message(b []byte, e simclient.PeerHandler) error {
 	const accepted, firstRefusal, stillLoading = 202, 300, 503
 	id, code := between(b, `{"ctrl":{"id":"`, `"`), number(between(b, `"code":`, `,`))
 	switch {
-	case string(id) == "sub" && code == stillLoading: // Somebody else has just attached to the topic.
+	case string(id) == "sub" && code == stillLoading: // The topic is still loading for another user.
 		t.attach(e)
 		return nil
 	case code == 0 || code >= firstRefusal:
@@ -68,7 +68,7 @@ func (t *Tinode) message(b []byte, e simclient.PeerHandler) error {
 	return nil
 }
 
-// between returns what b has between the first begin and the next end, or nil.
+// between returns the bytes between the first begin and the following end, or nil.
 func between(b []byte, begin, end string) []byte {
 	_, b, _ = bytes.Cut(b, []byte(begin))
 	if b, _, found := bytes.Cut(b, []byte(end)); found {

@@ -8,26 +8,28 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// WuKong is a client of WuKongIM's binary protocol, for a server that does not encrypt. It does not receive its own messages.
+// WuKong is a client for WuKongIM's binary protocol with encryption disabled. It does not receive its own
+// messages.
 //
-// A busy server sends the messages of one sender out of order, and its own clients sort them. So this one holds a message back until
-// those before it have come. It goes by the sender's numbers: by the server's seqs, some were still out of order.
+// Under load, the server delivers a sender's messages out of order and relies on clients to sort them.
+// This client therefore buffers early messages. It sorts by the sender's numbering, because the server's
+// seqs did not always match the send order.
 type WuKong struct {
 	Name    string
-	Channel string // the other person, or the group
+	Channel string // recipient or group name
 	Group   bool
 
 	senders map[string]*queue // by name
 	scratch []byte
 }
 
-// A queue has the messages of a sender that have come too early. The messages in flight bound them.
+// A queue buffers one sender's out-of-order messages. The in-flight limit caps its size.
 type queue struct {
 	next  uint64
 	early map[uint64][]byte
 }
 
-// The types of packets.
+// Packet types.
 const (
 	wukongConnect = iota + 1
 	wukongConnected
@@ -39,7 +41,7 @@ const (
 
 const (
 	wukongVersion   = 5
-	wukongPlain     = 1 << 4 // in the settings of a message
+	wukongPlain     = 1 << 4 // message setting: no encryption
 	wukongSuccess   = 1
 	wukongToPerson  = 1
 	wukongToGroup   = 2
@@ -50,9 +52,9 @@ const (
 // Hello implements simclient.PeerProtocol.
 func (w *WuKong) Hello() []byte {
 	w.senders = map[string]*queue{}
-	const app = 0 // the kind of device
+	const app = 0 // device type
 	body := appendString(appendString(appendString([]byte{wukongVersion, app}, "load"), w.Name), "")
-	body = appendString(append(body, make([]byte, wukongTimeBytes)...), "") // No clock, and no key.
+	body = appendString(append(body, make([]byte, wukongTimeBytes)...), "") // Zero timestamp, empty client key.
 	return packet(wukongConnect<<4, body)
 }
 
@@ -67,8 +69,8 @@ func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	if w.Group {
 		kind = wukongToGroup
 	}
-	body = append(appendString(body, w.Channel), kind, 0, 0, 0, 0) // It does not expire.
-	w.scratch = appendString(body, "")                             // It has no signature.
+	body = append(appendString(body, w.Channel), kind, 0, 0, 0, 0) // No expiry.
+	w.scratch = appendString(body, "")                             // No signature.
 	return append(append(appendHead(dst, wukongSend<<4, len(w.scratch)+len(text)), w.scratch...), text...)
 }
 
@@ -84,30 +86,30 @@ func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 		body.string() // signature
 		sender := body.string()
 		body.string()         // channel
-		body.take(1 + 4)      // its kind, and when the message expires
-		name := body.string() // as AppendMessage has made it
+		body.take(1 + 4)      // channel type and expiry
+		name := body.string() // client ID from AppendMessage
 		id := body.take(wukongIDAndSeq)
-		if body.take(4); !body.truncated { // its time
-			w.scratch = append(appendHead(w.scratch[:0], wukongReceived<<4, len(id)), id...) // Else the server repeats it.
+		if body.take(4); !body.truncated { // timestamp
+			w.scratch = append(appendHead(w.scratch[:0], wukongReceived<<4, len(id)), id...) // Ack to prevent redelivery.
 			e.Send(w.scratch)
 			return n, w.inOrder(sender, number(name[bytes.LastIndexByte(name, '-')+1:]), body.rest, e)
 		}
 	case wukongSent:
-		body.take(8) // the server's id
+		body.take(8) // server message ID
 		own := body.number(4)
-		if body.take(4); body.number(1) == wukongSuccess { // its seq
+		if body.take(4); body.number(1) == wukongSuccess { // Skip the seq.
 			return n, e.Acked(own)
 		}
 	case wukongConnected:
-		if body.take(int(first&1) + wukongTimeBytes); body.number(1) == wukongSuccess { // The flag says that a version comes first.
+		if body.take(int(first&1) + wukongTimeBytes); body.number(1) == wukongSuccess { // Bit 0 indicates a version byte.
 			return n, e.Ready()
 		}
 	}
 	return n, unexpected(b[:n])
 }
 
-// inOrder passes on the nth message of a sender, and those that have waited for it. One that comes again is passed on at once, for the
-// oracle to count.
+// inOrder delivers a sender's messages in order, buffering any that arrive early. Duplicates are delivered
+// immediately so that the oracle counts them.
 func (w *WuKong) inOrder(sender []byte, n uint64, text []byte, e simclient.PeerHandler) error {
 	q := w.senders[string(sender)]
 	if q == nil {

@@ -8,22 +8,23 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// XMPP is a client of ejabberd. In a room, a message is acknowledged when the room returns it. Otherwise it is acknowledged by stream
-// management (XEP-0198), which also makes the client confirm what it receives. It sends no presence to contacts, and asks for none.
+// XMPP is an ejabberd client. In a room, the echo of a message serves as its ack. Direct chats use stream
+// management (XEP-0198), which also requires the client to ack incoming stanzas. It exchanges no presence
+// with contacts.
 //
-// It is no parser of XML: it relies on how ejabberd writes.
+// It matches ejabberd's exact output instead of parsing XML.
 type XMPP struct {
 	Name, Password string
-	To             string // the address of the other person's connection, or of the room
+	To             string // JID of the recipient or room
 	Room           bool
 
 	signedIn        bool
-	own             []byte // how the room marks its messages
+	own             []byte // "from" attribute of this client's room messages
 	acked, received uint64
 }
 
 const (
-	// XMPPDomain is the domain of all people, and XMPPResource names the connection of each.
+	// XMPPDomain and XMPPResource are the domain and resource of every user's JID.
 	XMPPDomain, XMPPResource = "localhost", "load"
 
 	xmppStream = `<stream:stream to='` + XMPPDomain + `' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>`
@@ -35,7 +36,7 @@ func (x *XMPP) Hello() []byte {
 	return []byte(xmppStream)
 }
 
-// AppendMessage implements simclient.PeerProtocol. A sealed text has nothing that must be escaped.
+// AppendMessage implements simclient.PeerProtocol. The oracle's texts never need escaping.
 func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	dst = append(append(dst, `<message to='`...), x.To...)
 	if x.Room {
@@ -66,7 +67,8 @@ func (x *XMPP) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	return n, x.signIn(string(name), element, e)
 }
 
-// nextElement finds the end of the first element of b. The stream's own tag counts as a whole element. n is 0 if there is no whole one.
+// nextElement returns the name, opening tag and length of the first element in b. The stream header is
+// treated as a complete element. n is 0 if the element is incomplete.
 func nextElement(b []byte) (name, tag []byte, n int) {
 	n = bytes.IndexByte(b, '>') + 1
 	if n < len("<>") {
@@ -106,7 +108,7 @@ func (x *XMPP) ackUpTo(count uint64, e simclient.PeerHandler) error {
 	return nil
 }
 
-// signIn takes the next step towards the conversation.
+// signIn advances the handshake: authenticate, bind, then join the room or enable stream management.
 func (x *XMPP) signIn(name string, element []byte, e simclient.PeerHandler) error {
 	switch {
 	case name == "?xml" || name == "stream:stream":
@@ -122,7 +124,7 @@ func (x *XMPP) signIn(name string, element []byte, e simclient.PeerHandler) erro
 		e.Send(fmt.Appendf(nil, `<presence to='%s/%s'><x xmlns='http://jabber.org/protocol/muc'/></presence>`, x.To, x.Name))
 	case name == "iq":
 		e.Send([]byte(`<enable xmlns='urn:xmpp:sm:3'/>`))
-	case name == "enabled", name == "presence" && bytes.Contains(element, []byte("code='110'")): // The code marks one's own.
+	case name == "enabled", name == "presence" && bytes.Contains(element, []byte("code='110'")): // 110 marks self-presence.
 		return e.Ready()
 	case name != "presence":
 		return unexpected(element)

@@ -17,21 +17,22 @@ import (
 func centrifugo() Kind {
 	return Kind{
 		Key: "centrifugo", Name: "Centrifugo", Version: centrifugoVersion, Start: withInstance(startCentrifugo),
-		SetUp: "Protobuf on WebSockets. Clients publish without a back end, and the memory engine keeps the last 100 messages of a channel. " +
-			"A token with HMAC signs in and subscribes. Senders also receive their own messages.",
+		SetUp: "Protobuf over WebSocket. Clients publish without a backend, and the memory engine keeps the last 100 messages per channel. " +
+			"An HMAC token authenticates and subscribes each client. Senders also receive their own messages.",
 	}
 }
 
-// centrifugoVersion prefers the version of its module, because some builds report 0.0.0.
+// centrifugoVersion prefers the Go module version, because some builds report 0.0.0.
 func centrifugoVersion(ctx context.Context) (string, error) {
-	path, _ := exec.LookPath("centrifugo") // If it is missing, versionOf says so.
+	path, _ := exec.LookPath("centrifugo") // versionOf reports a missing binary.
 	if built, err := buildinfo.ReadFile(path); err == nil && built.Main.Sum != "" {
 		return versionIn([]byte(built.Main.Version)), nil
 	}
 	return versionOf("centrifugo", "version")(ctx)
 }
 
-// centrifugoConfig has small and shared buffers: 61 → 44 KiB for a connection, and no more CPU for a message.
+// centrifugoConfig uses small, pooled buffers, which cut memory per connection from 61 to 44 KiB at no CPU
+// cost.
 const centrifugoConfig = `{
 	"http_server": {"address": "127.0.0.1", "port": %d},
 	"log": {"level": "error"},

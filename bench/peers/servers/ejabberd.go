@@ -15,24 +15,24 @@ import (
 func ejabberd() Kind {
 	return Kind{
 		Key: "ejabberd", Name: "ejabberd", Durable: true, Version: withPostgres(ejabberdVersion), Start: withInstance(startEjabberd),
-		SetUp: "XMPP on TCP, with its archive in PostgreSQL, as its makers recommend. It compares a password that is stored as it is. " +
-			"It has no rosters, no presence and no limits of traffic, and its schedulers do not spin.",
+		SetUp: "XMPP over TCP, with the message archive in PostgreSQL, as its developers recommend. Passwords are stored in plain text. " +
+			"Rosters, presence, traffic shaping and scheduler busy-waiting are disabled.",
 	}
 }
 
-// Where Debian has ejabberd.
+// Debian's installation paths.
 const (
 	ejabberdApp    = "/usr/lib/*/ejabberd-*/ebin/ejabberd.app"
 	ejabberdSchema = "/usr/share/ejabberd/sql/pg.sql"
 	ejabberdDriver = "/usr/lib/erlang/lib/p1_pgsql-*"
 )
 
-// ejabberdHome returns the folder of its code, whose name ends with its version.
+// ejabberdHome returns the installation directory, whose name ends in the version.
 func ejabberdHome() (string, error) {
 	apps, _ := filepath.Glob(ejabberdApp)       // The pattern is valid.
-	drivers, _ := filepath.Glob(ejabberdDriver) // Likewise.
+	drivers, _ := filepath.Glob(ejabberdDriver) // The pattern is valid.
 	if len(apps) == 0 || len(drivers) == 0 {
-		return "", errors.New("the packages ejabberd and erlang-p1-pgsql are not both installed")
+		return "", errors.New("the packages ejabberd and erlang-p1-pgsql are required")
 	}
 	return filepath.Dir(filepath.Dir(apps[0])), installed("erl")
 }
@@ -64,7 +64,8 @@ modules:
     default_room_options: {mam: true, max_users: %[3]d, presence_broadcast: []}
 `
 
-// startEjabberd starts Erlang as ejabberdctl does, but without a name, so that it opens no ports for other nodes.
+// startEjabberd starts Erlang like ejabberdctl, but without a node name, so that it opens no distribution
+// ports.
 func startEjabberd(ctx context.Context, s *instance) (clientConfig, error) {
 	home, err := ejabberdHome()
 	if err != nil {

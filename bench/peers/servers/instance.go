@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// startTimeout bounds the wait for a server that starts. Erlang needs some seconds on a busy machine.
+	// startTimeout limits server startup. Erlang takes several seconds on a busy machine.
 	startTimeout = time.Minute
-	// stopTimeout is how long a process may take to end before it is killed.
+	// stopTimeout is how long a process gets to exit before it is killed.
 	stopTimeout = 10 * time.Second
-	// askEvery is the pause between two questions whether a server is ready.
+	// askEvery is the interval between readiness checks.
 	askEvery = 20 * time.Millisecond
-	// outputTailBytes is how much of a program's output an error shows.
+	// outputTailBytes limits the program output that is quoted in an error.
 	outputTailBytes = 600
 )
 
@@ -35,25 +35,27 @@ type instance struct {
 	processes []*process
 }
 
-// A process runs until its instance stops.
+// A process is a child process owned by an instance.
 type process struct {
 	*exec.Cmd
 	log   string
 	ended chan struct{}
 }
 
-// command returns a command that runs in the instance's folder. It does not outlive this program, and Ctrl-C does not reach it.
+// command returns a command that runs in the instance's directory. It is shielded from Ctrl-C, and killed
+// when this program exits.
 func (inst *instance) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Dir, cmd.SysProcAttr = inst.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	// Kith sets this for itself, and it saves a sixth of its time. Where memory counts, Go's default is the better one.
+	// Give other Go servers the GOGC value that Kith uses, which saves Kith a sixth of its CPU time. The
+	// idle workload measures memory, where Go's default does better.
 	if cmd.Env = os.Environ(); !inst.Idle && os.Getenv("GOGC") == "" {
 		cmd.Env = append(cmd.Env, "GOGC=200")
 	}
 	return cmd
 }
 
-// launch starts a process. It is ended by the signal that it gets when this program dies.
+// launch starts cmd and redirects its output to a log file. stop terminates it with its Pdeathsig.
 func (inst *instance) launch(cmd *exec.Cmd) error {
 	log, err := os.Create(filepath.Join(inst.dir, filepath.Base(cmd.Path)+".out"))
 	if err != nil {
@@ -65,14 +67,14 @@ func (inst *instance) launch(cmd *exec.Cmd) error {
 	}
 	p := &process{cmd, log.Name(), make(chan struct{})}
 	inst.processes = append(inst.processes, p)
-	go func() { // Until the process ends; stop waits for that.
-		_ = cmd.Wait() // ProcessState says how.
+	go func() { // stop waits for this goroutine.
+		_ = cmd.Wait() // ProcessState holds the exit status.
 		close(p.ended)
 	}()
 	return log.Close()
 }
 
-// runCommand runs a command to its end.
+// runCommand runs cmd and includes the tail of its output in any error.
 func runCommand(cmd *exec.Cmd) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", filepath.Base(cmd.Path), err, outputTail(out))
@@ -84,37 +86,37 @@ func outputTail(out []byte) []byte {
 	return bytes.Join(bytes.Fields(out[max(len(out)-outputTailBytes, 0):]), []byte{' '})
 }
 
-// exitError returns an error if a process has ended.
+// exitError returns an error if any process has exited.
 func (inst *instance) exitError() error {
 	for _, p := range inst.processes {
 		select {
 		case <-p.ended:
-			out, _ := os.ReadFile(p.log) // The error is useful without it.
-			return fmt.Errorf("%s has ended (%v): %s", filepath.Base(p.Path), p.ProcessState, outputTail(out))
+			out, _ := os.ReadFile(p.log) // The log is optional.
+			return fmt.Errorf("%s exited (%v): %s", filepath.Base(p.Path), p.ProcessState, outputTail(out))
 		default:
 		}
 	}
 	return nil
 }
 
-// stop ends all processes, the last one first, and deletes the folder.
+// stop terminates the processes in reverse start order and deletes the directory.
 func (inst *instance) stop() error {
 	err := inst.exitError()
 	for _, p := range slices.Backward(inst.processes) {
-		_ = p.Process.Signal(p.SysProcAttr.Pdeathsig)                          // It may have ended already.
-		killer := time.AfterFunc(stopTimeout, func() { _ = p.Process.Kill() }) // Likewise.
+		_ = p.Process.Signal(p.SysProcAttr.Pdeathsig)                          // It may have exited already.
+		killer := time.AfterFunc(stopTimeout, func() { _ = p.Process.Kill() }) // It may have exited already.
 		<-p.ended
 		killer.Stop()
 	}
 	return errors.Join(err, os.RemoveAll(inst.dir))
 }
 
-// write writes a file into the instance's folder.
+// write creates a file in the instance's directory.
 func (inst *instance) write(name, format string, args ...any) error {
 	return os.WriteFile(filepath.Join(inst.dir, name), fmt.Appendf(nil, format, args...), 0o600)
 }
 
-// await asks until ready has no error. It gives up if a process ends, which stop then reports.
+// await polls ready until it succeeds, a process exits or startTimeout expires.
 func (inst *instance) await(ctx context.Context, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -137,14 +139,14 @@ func (inst *instance) awaitPort(ctx context.Context, address string) error {
 	})
 }
 
-// freePorts returns ports of loopback that nobody uses now. Few servers can choose their own and say which.
+// freePorts returns n unused loopback ports. Most of the servers cannot pick and report a port themselves.
 func freePorts(n int) (ports []int, err error) {
 	for range n {
 		ln, failed := net.Listen("tcp", loopback(0))
 		if failed != nil {
 			return nil, fmt.Errorf("find a free port: %w", failed)
 		}
-		defer func() { err = errors.Join(err, ln.Close()) }() // Not yet, so that the next one differs.
+		defer func() { err = errors.Join(err, ln.Close()) }() // Deferred so that the ports are distinct.
 		ports = append(ports, ln.Addr().(*net.TCPAddr).Port)
 	}
 	return ports, nil
@@ -152,7 +154,7 @@ func freePorts(n int) (ports []int, err error) {
 
 func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }
 
-// post calls an API of HTTP.
+// post sends request as JSON and expects status 200.
 func post(ctx context.Context, url string, request any) (err error) {
 	body, err := json.Marshal(request)
 	if err != nil {
@@ -169,7 +171,7 @@ func post(ctx context.Context, url string, request any) (err error) {
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	if body, err = io.ReadAll(io.LimitReader(resp.Body, outputTailBytes)); resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s: %s", req.URL.Path, resp.Status, outputTail(body))
+		return fmt.Errorf("%s returned %s: %s", req.URL.Path, resp.Status, outputTail(body))
 	}
 	return err
 }

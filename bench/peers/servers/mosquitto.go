@@ -11,11 +11,11 @@ import (
 func mosquitto() Kind {
 	return Kind{
 		Key: "mosquitto", Name: "mosquitto", Version: versionOf("mosquitto", "--help"), Start: withInstance(startMosquitto),
-		SetUp: "MQTT 5, at least once in both directions. It stores nothing, and lets everybody in without a password.",
+		SetUp: "MQTT 5 with QoS 1 in both directions. Persistence and authentication are disabled.",
 	}
 }
 
-// mosquittoConfig lifts the limits, beyond which it would hold back or drop messages.
+// mosquittoConfig disables the limits that would delay or drop messages.
 const mosquittoConfig = `listener %d 127.0.0.1
 user %s
 allow_anonymous true
@@ -32,7 +32,7 @@ func startMosquitto(_ context.Context, s *instance) (clientConfig, error) {
 	if err != nil {
 		return clientConfig{}, err
 	}
-	me, err := user.Current() // If it changed its user, it would outlive this program.
+	me, err := user.Current() // Switching to another user would clear Pdeathsig.
 	if err == nil {
 		err = s.write("mosquitto.conf", mosquittoConfig, ports[0], me.Username)
 	}

@@ -16,15 +16,15 @@ import (
 )
 
 func nats(synced bool) Kind {
-	const common = " Receivers subscribe to the subject and have no consumer, so a message can arrive before it is stored. All share one token."
+	const common = " Receivers subscribe to the subject without a consumer, so a message can arrive before it is stored. All clients share one token."
 	k := Kind{
 		Key: "nats", Name: "NATS JetStream", Version: versionOf("nats-server", "--version"),
-		SetUp: "One stream in files, which is synced every two minutes, as by default." + common,
+		SetUp: "One file-backed stream, synced every 2 minutes (the default)." + common,
 		Start: withInstance(func(ctx context.Context, s *instance) (clientConfig, error) { return startNATS(ctx, s, "2m", 1) }),
 	}
 	if synced {
 		k.Key, k.Name, k.Durable = "nats-sync", "NATS JetStream, synced", true
-		k.SetUp = fmt.Sprintf("%d streams in files, with `sync_interval: always`.", syncedStreams) + common
+		k.SetUp = fmt.Sprintf("%d file-backed streams with `sync_interval: always`.", syncedStreams) + common
 		k.Start = withInstance(func(ctx context.Context, s *instance) (clientConfig, error) {
 			return startNATS(ctx, s, "always", syncedStreams)
 		})
@@ -32,8 +32,9 @@ func nats(synced bool) Kind {
 	return k
 }
 
-// syncedStreams is how many streams share the conversations if each message is synced. A stream waits for one fsync at a time, so 4 were
-// faster and cheaper than 1, and 32 were not cheaper than 4. Without syncs 1 was the cheapest.
+// syncedStreams is the number of streams when every message is fsynced. A stream runs one fsync at a time,
+// so 4 streams were faster and cheaper than 1, while 32 saved no more CPU. Without fsync, one stream was
+// cheapest.
 const syncedStreams = 4
 
 func startNATS(ctx context.Context, s *instance, sync string, streams int) (clientConfig, error) {
@@ -56,7 +57,8 @@ func startNATS(ctx context.Context, s *instance, sync string, streams int) (clie
 	}}, err
 }
 
-// streamTimeout bounds one try to create a stream. A server whose JetStream is not ready does not answer.
+// streamTimeout limits one attempt to create a stream. The server does not respond until JetStream is
+// ready.
 const streamTimeout = 2 * time.Second
 
 func createStream(address, token string, stream int) (err error) {
@@ -78,5 +80,5 @@ func createStream(address, token string, stream int) (err error) {
 			return nil
 		}
 	}
-	return errors.New("create a stream: no answer")
+	return errors.New("create a stream: no response")
 }

@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// postgresProgram returns the path of a program of PostgreSQL. Debian keeps those of the server out of PATH.
+// postgresProgram locates a PostgreSQL binary. Debian installs the server binaries outside PATH.
 func postgresProgram(name string) string {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); installed("initdb") != nil && len(found) > 0 { // The pattern is valid.
 		return found[len(found)-1]
@@ -20,7 +20,7 @@ func postgresProgram(name string) string {
 	return name
 }
 
-// withPostgres adds the version of PostgreSQL to a Version.
+// withPostgres wraps a Kind.Version function to append the PostgreSQL version.
 func withPostgres(own func(context.Context) (string, error)) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		version, err := own(ctx)
@@ -32,13 +32,13 @@ func withPostgres(own func(context.Context) (string, error)) func(context.Contex
 	}
 }
 
-// A database is a server of PostgreSQL, which lets the user postgres in without a password.
+// A database is a PostgreSQL server that accepts the user postgres without a password.
 type database struct {
 	port int
-	dir  string // of its files and its socket
+	dir  string // data and socket directory
 }
 
-// startPostgres starts one that syncs each commit, as by default. It writes nothing for replicas.
+// startPostgres starts PostgreSQL with synchronous commits (the default) and replication disabled.
 func (inst *instance) startPostgres(ctx context.Context) (db database, err error) {
 	ports, err := freePorts(1)
 	if err != nil {
@@ -47,7 +47,7 @@ func (inst *instance) startPostgres(ctx context.Context) (db database, err error
 	db = database{ports[0], filepath.Join(inst.dir, "postgres")}
 	owner, err := inst.folderOfPostgres(db.dir)
 	if err != nil {
-		return db, fmt.Errorf("make a folder for PostgreSQL: %w", err)
+		return db, fmt.Errorf("create PostgreSQL directory: %w", err)
 	}
 	create := inst.command(postgresProgram("initdb"), "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C", db.dir)
 	create.SysProcAttr.Credential = owner
@@ -56,14 +56,15 @@ func (inst *instance) startPostgres(ctx context.Context) (db database, err error
 	}
 	serve := inst.command(postgresProgram("postgres"), "-D", db.dir, "-k", db.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(db.port),
 		"-c", "shared_buffers=256MB", "-c", "wal_level=minimal", "-c", "max_wal_senders=0")
-	serve.SysProcAttr.Credential, serve.SysProcAttr.Pdeathsig = owner, syscall.SIGQUIT // At once, with its children and its shared memory.
+	serve.SysProcAttr.Credential, serve.SysProcAttr.Pdeathsig = owner, syscall.SIGQUIT // Immediate shutdown, with cleanup.
 	if err := inst.launch(serve); err != nil {
 		return db, err
 	}
 	return db, inst.await(ctx, func(context.Context) error { return runCommand(inst.psql(db, "--command", "select 1")) })
 }
 
-// folderOfPostgres makes a folder and returns its owner, or nil for this user. PostgreSQL refuses to run as root.
+// folderOfPostgres creates dir and returns the credentials to run PostgreSQL with, or nil for the current
+// user. PostgreSQL cannot run as root.
 func (inst *instance) folderOfPostgres(dir string) (*syscall.Credential, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil || os.Getuid() != 0 {
 		return nil, err

@@ -1,5 +1,5 @@
-// Package servers starts each server of a comparison on loopback, with an empty store and its most
-// favourable settings. ../README.md explains the settings.
+// Package servers starts each compared server on loopback, with an empty store and its most favorable
+// settings. ../README.md explains the settings.
 package servers
 
 import (
@@ -17,52 +17,53 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// A Kind is a server with one set-up.
+// A Kind is a server product in a specific configuration.
 type Kind struct {
-	Key     string `json:"key"` // in flags and files
+	Key     string `json:"key"` // identifier in flags and result files
 	Name    string `json:"name"`
-	Durable bool   `json:"durable"` // a message is synced to the disk before it is acknowledged
-	SetUp   string `json:"set_up"`  // sentences: what it stores, how it signs people in, and what is not its default
+	Durable bool   `json:"durable"` // fsyncs each message before acknowledging it
+	SetUp   string `json:"set_up"`  // describes storage, authentication and non-default settings
 
-	// OnlyPairs says that it has neither groups nor logins.
+	// OnlyPairs is set if the server supports neither groups nor logins.
 	OnlyPairs bool `json:"-"`
-	// Version fails if it is not installed.
+	// Version returns the server's version, or an error if it is not installed.
 	Version func(context.Context) (string, error) `json:"-"`
-	// Start starts it. Running.Stop ends it.
+	// Start starts the server. The caller must call Handle.Stop.
 	Start func(context.Context, Options) (*Handle, error) `json:"-"`
 }
 
 // Options describes the load that a server is started for.
 type Options struct {
-	Dir         string // below which its store is; empty for the folder for temporary files
+	Dir         string // parent of the data directory; empty means os.TempDir
 	Connections int
-	Idle        bool // its memory is measured
+	Idle        bool // the workload measures memory
 }
 
 // Handle is a started server.
 type Handle struct {
 	Server *loadtest.Server
 	Codec  simclient.Codec
-	// Stop ends it and deletes its store. It fails if the server has ended by itself.
+	// Stop stops the server and deletes its data. It returns an error if the server had already exited.
 	Stop func() error
 }
 
-// KithKey is the Key of Kith.
+// KithKey identifies Kith in Kind.Key.
 const KithKey = "kith"
 
-// All returns all kinds, in the order of a table. kith is the program that is both Kith and the echo server.
+// All returns the supported servers in report order. kith is the path of the Kith binary, which also
+// provides the echo server.
 func All(kith string) []Kind {
 	return []Kind{kithKind(kith), wukong(), tinode(), ejabberd(), nats(true), nats(false), centrifugo(), mosquitto(), echo(kith)}
 }
 
-// spareConnections are for making a group and for reading the history.
+// spareConnections leaves room for the connections that create the group and verify history.
 const spareConnections = 50
 
 func kithKind(program string) Kind {
 	return Kind{
 		Key: KithKey, Name: "Kith", Durable: true,
-		SetUp: "Protobuf on WebSockets, as `kith load --spawn` starts it. It checks a signed token at each login, and the sender's rights " +
-			"and the request id of each message. Senders also receive their own messages.",
+		SetUp: "Protobuf over WebSocket, configured as by `kith load --spawn`. It verifies a signed token at each login, and the sender's permissions " +
+			"and the request ID for each message. Senders also receive their own messages.",
 		Version: versionOf(program, "--version"),
 		Start: func(ctx context.Context, n Options) (*Handle, error) {
 			child, err := loadtest.Spawn(ctx, program, n.Dir, n.Connections+spareConnections, false, false)
@@ -78,7 +79,7 @@ func kithKind(program string) Kind {
 func echo(program string) Kind {
 	return Kind{
 		Key: "echo", Name: "bare echo", OnlyPairs: true,
-		SetUp:   "One event loop that forwards and confirms each message, and does nothing else. It shows what the sockets cost.",
+		SetUp:   "A single event loop that only forwards and acknowledges messages. It shows the baseline cost of socket I/O.",
 		Version: versionOf(program, "--version"),
 		Start: func(ctx context.Context, _ Options) (*Handle, error) {
 			child, err := loadtest.SpawnEcho(ctx, program)
@@ -93,14 +94,14 @@ func echo(program string) Kind {
 // clientConfig tells a load how to connect to a running peer.
 type clientConfig struct {
 	address string
-	// accounts makes what people need before they connect. It is nil if they need nothing.
+	// accounts, if set, provisions users before they connect.
 	accounts    func(context.Context, []*simclient.User) error
 	newProtocol func(*simclient.User) simclient.PeerProtocol
 	helloAfter  time.Duration
 	hearOwn     bool // senders also receive their own messages
 }
 
-// A peer is a loadtest.Peer.
+// peer implements loadtest.Peer.
 type peer struct {
 	*instance
 	clientConfig
@@ -119,12 +120,12 @@ func (p peer) Prepare(ctx context.Context, people []*simclient.User) error {
 	return nil
 }
 
-// withInstance returns the Start of a peer.
+// withInstance returns a Kind.Start function that runs start in a new temporary directory.
 func withInstance(start func(context.Context, *instance) (clientConfig, error)) func(context.Context, Options) (*Handle, error) {
 	return func(ctx context.Context, n Options) (*Handle, error) {
 		dir, err := os.MkdirTemp(n.Dir, "kith-compare-")
 		if err != nil {
-			return nil, fmt.Errorf("make a folder for the server: %w", err)
+			return nil, fmt.Errorf("create server directory: %w", err)
 		}
 		s := &instance{Options: n, dir: dir}
 		speech, err := start(ctx, s)
@@ -139,24 +140,24 @@ func withInstance(start func(context.Context, *instance) (clientConfig, error)) 
 	}
 }
 
-// conversationOf names a person's conversation, by its first member.
+// conversationOf names p's conversation after its first member.
 func conversationOf(p *simclient.User) string { return p.Conversation().Users[0].Name }
 
 func inGroup(p *simclient.User) bool { return len(p.Conversation().Users) > 2 }
 
-// other returns the other one of a pair, or the person themselves if they are alone.
+// other returns p's partner in a pair, or p if there is no partner.
 func other(p *simclient.User) *simclient.User {
 	people := p.Conversation().Users
 	return people[len(people)-1-p.Member()]
 }
 
-// versionOf returns the Version of a program that prints it. Some end with an error after that.
+// versionOf returns a Kind.Version function that runs program and parses its output.
 func versionOf(program string, args ...string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		if err := installed(program); err != nil {
 			return "", err
 		}
-		out, _ := exec.CommandContext(ctx, program, args...).CombinedOutput() // What it has printed decides.
+		out, _ := exec.CommandContext(ctx, program, args...).CombinedOutput() // Some programs print the version and exit nonzero.
 		return versionIn(out), nil
 	}
 }

@@ -26,14 +26,14 @@ func tinode() Kind {
 		if err := installed("tinode", "tinode-db"); err != nil {
 			return "", err
 		}
-		out, _ := exec.CommandContext(ctx, "tinode", "-config", "").CombinedOutput() // It says its version before it misses the file.
+		out, _ := exec.CommandContext(ctx, "tinode", "-config", "").CombinedOutput() // It prints its version, then fails on the config.
 		_, out, _ = bytes.Cut(out, []byte("tinode:"))
 		return versionIn(out), nil
 	}
 	return Kind{
 		Key: "tinode", Name: "Tinode", Durable: true, Version: withPostgres(version), Start: withInstance(startTinode),
-		SetUp: "JSON on WebSockets without compression, and PostgreSQL on a Unix socket. It checks a token with HMAC. " +
-			"A group has no presence, and nobody sends receipts.",
+		SetUp: "JSON over uncompressed WebSocket, with PostgreSQL on a Unix socket. Clients authenticate with an HMAC token. " +
+			"Group presence and receipts are not used.",
 	}
 }
 
@@ -51,7 +51,7 @@ const tinodeConfig = `{
 	}
 }`
 
-// A tinodeServer knows the secret of a running Tinode, and the names that it has given.
+// A tinodeServer holds a running Tinode's signing secret and the user and group IDs that it assigned.
 type tinodeServer struct {
 	address string
 	secret  [32]byte
@@ -91,7 +91,8 @@ func (t *tinodeServer) newProtocol(p *simclient.User) simclient.PeerProtocol {
 	return &protocols.Tinode{APIKey: t.apiKey(), Token: t.token(t.users[p]), Topic: topic}
 }
 
-// accounts makes anonymous accounts, because the hash of a password takes 50 ms. The first member makes the group, which all may join.
+// accounts creates anonymous accounts, because hashing a password takes 50 ms. For a group workload, the
+// first user also creates an open group.
 func (t *tinodeServer) accounts(ctx context.Context, people []*simclient.User) (err error) {
 	conn, _, err := websocket.DefaultDialer.DialContext(ctx, "ws://"+t.address+"/v0/channels?apikey="+t.apiKey(), nil)
 	if err != nil {
@@ -114,7 +115,7 @@ func (t *tinodeServer) accounts(ctx context.Context, people []*simclient.User) (
 	if _, err := askTinode(conn, fmt.Sprintf(`{"login":{"id":"1","scheme":"token","secret":%q}}`, t.token(t.users[people[0]]))); err != nil {
 		return err
 	}
-	made, err := askTinode(conn, `{"sub":{"id":"1","topic":"new","set":{"desc":{"defacs":{"auth":"JRW"}}}}}`) // To join, read and write.
+	made, err := askTinode(conn, `{"sub":{"id":"1","topic":"new","set":{"desc":{"defacs":{"auth":"JRW"}}}}}`) // JRW: join, read, write.
 	t.group = made.Topic
 	return err
 }
@@ -133,12 +134,12 @@ func askTinode(conn *websocket.Conn, request string) (tinodeAnswer, error) {
 	}
 	const firstRefusal = 300
 	if reply.Ctrl.Code >= firstRefusal {
-		err = fmt.Errorf("the server answers %.12s with %q", request, reply.Ctrl.Text)
+		err = fmt.Errorf("request %.12s failed: %q", request, reply.Ctrl.Text)
 	}
 	return reply.Ctrl, err
 }
 
-// apiKey returns the key of an app: the version of its format, an id, a serial number, a flag for root, and a signature.
+// apiKey builds an API key: format version, app ID, serial number, root flag and signature.
 func (t *tinodeServer) apiKey() string {
 	key := []byte{1, 0, 0, 0, 0, 1, 0, 0}
 	mac := hmac.New(md5.New, t.secret[:])
@@ -146,10 +147,10 @@ func (t *tinodeServer) apiKey() string {
 	return base64.URLEncoding.EncodeToString(mac.Sum(key))
 }
 
-// token returns the token of a user: their id, when it expires, a level, a serial number, features, and a signature.
+// token builds an auth token: user ID, expiry, auth level, serial number, features and signature.
 func (t *tinodeServer) token(user string) string {
 	const signedIn, serial, validated = 20, 1, 1
-	token, _ := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(user, "usr")) // The server refuses a token with a wrong one.
+	token, _ := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(user, "usr")) // The server rejects a malformed ID.
 	token = binary.LittleEndian.AppendUint32(token, uint32(time.Now().Add(time.Hour).Unix()))
 	token = append(token, signedIn, 0, serial, 0, validated, 0)
 	mac := hmac.New(sha256.New, t.secret[:])

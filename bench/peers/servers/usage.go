@@ -13,8 +13,9 @@ import (
 // clockTick is the unit of times in /proc/*/stat.
 const clockTick = 10 * time.Millisecond
 
-// Usage implements loadtest.Peer. It counts all processes of the instance and their descendants, also those that have ended. Memory is their
-// proportional share, because the resident sizes of a database's processes would count its shared buffers many times.
+// Usage implements loadtest.Peer. It sums the instance's processes and their descendants, including exited
+// children. Memory is the proportional set size (PSS), because RSS would count a database's shared buffers
+// once per process.
 func (inst *instance) Usage() (u loadtest.Usage, err error) {
 	if err := inst.exitError(); err != nil {
 		return u, err
@@ -28,7 +29,7 @@ func (inst *instance) Usage() (u loadtest.Usage, err error) {
 	for _, p := range all {
 		stat, err := p.Stat()
 		if err != nil {
-			continue // It has ended meanwhile.
+			continue // The process has exited.
 		}
 		children[stat.PPID] = append(children[stat.PPID], stat)
 		if slices.ContainsFunc(inst.processes, func(own *process) bool { return own.Process.Pid == p.PID }) {
@@ -45,12 +46,12 @@ func (inst *instance) Usage() (u loadtest.Usage, err error) {
 	return u, nil
 }
 
-// memoryOf returns the proportional share of a process in bytes. One that has ended has none.
+// memoryOf returns a process's PSS in bytes, or 0 if it has exited.
 func memoryOf(pid int) uint64 {
 	p, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0
 	}
-	maps, _ := p.ProcSMapsRollup() // Likewise.
+	maps, _ := p.ProcSMapsRollup() // Zero if the process has exited.
 	return maps.Pss
 }

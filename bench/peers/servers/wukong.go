@@ -14,12 +14,12 @@ import (
 func wukong() Kind {
 	return Kind{
 		Key: "wukongim", Name: "WuKongIM", Durable: true, Version: wukongVersion, Start: withInstance(startWuKong),
-		SetUp: "Its binary protocol on TCP, without its encryption, and without a check of tokens, as by default. It has one shard for messages, " +
-			"and keeps no lists of conversations. When it is busy it delivers out of order, so the load sorts its messages.",
+		SetUp: "Binary protocol over TCP, without encryption or token checks (off by default). It uses one message shard " +
+			"and keeps no conversation lists. Under load it delivers out of order, so the load generator sorts the messages.",
 	}
 }
 
-// wukongVersion starts a server, because only that says its version.
+// wukongVersion starts a server, because the version only appears in its startup log.
 func wukongVersion(ctx context.Context) (string, error) {
 	if err := installed("wukongim"); err != nil {
 		return "", err
@@ -34,7 +34,7 @@ func wukongVersion(ctx context.Context) (string, error) {
 	return versionIn(out), errors.Join(err, running.Stop())
 }
 
-// wukongConfig has one shard instead of eight, so that more messages share an fsync.
+// wukongConfig uses one shard instead of eight, so that more messages share an fsync.
 const wukongConfig = `mode: release
 rootDir: %q
 addr: tcp://%s
@@ -51,7 +51,8 @@ db: {shardNum: 1}
 plugin: {socketPath: plugin.sock}
 `
 
-// wukongPause lets the server register a connection before its login comes. Otherwise it drops some, also seconds after it has let them in.
+// wukongPause delays each login until the server has registered the connection. Without it, the server
+// drops some connections, even seconds after a successful login.
 const wukongPause = 50 * time.Millisecond
 
 func startWuKong(ctx context.Context, s *instance) (clientConfig, error) {
@@ -63,7 +64,7 @@ func startWuKong(ctx context.Context, s *instance) (clientConfig, error) {
 	if err = s.write("wk.yaml", wukongConfig, s.dir, address, api, loopback(ports[2]), loopback(ports[3])); err == nil {
 		err = s.launch(s.command("wukongim", "--config", "wk.yaml"))
 	}
-	if err == nil { // It listens before it can store.
+	if err == nil { // The server listens before its store is ready.
 		err = s.await(ctx, func(ctx context.Context) error { return wukongGroup(ctx, api, "ready", []string{"ready"}) })
 	}
 	accounts := func(ctx context.Context, people []*simclient.User) error {

@@ -1,5 +1,5 @@
-// Package todos gives each conversation a to-do list for its members. It is an example of a
-// feature that is not part of Kith.
+// Package todos adds a shared to-do list to each conversation. It shows how to write a custom feature
+// outside of Kith.
 package todos
 
 import (
@@ -11,7 +11,7 @@ import (
 	"kith/docs/example/todos/todospb"
 )
 
-// Feature is the to-do list.
+// Feature registers the Todos methods and the "todo" custom message type.
 var Feature = entity.Feature{Name: "todos", Parts: []entity.Part{
 	entity.Command(add),
 	entity.Command(finish),
@@ -19,11 +19,18 @@ var Feature = entity.Feature{Name: "todos", Parts: []entity.Part{
 	conversation.Content("todo", conversation.ContentRules{Custom: validateLink}),
 }}
 
-// maxTextBytes is about one line on a screen.
+// maxTextBytes limits a todo's text to roughly one line on screen.
 const maxTextBytes = 200
 
 var maxTodos = policy.NewInt("max_todos", 50, policy.Setting[int]{Unit: "todos", Min: 1, Max: 100,
-	About: "limits the open todos of a conversation. 50: the whole list fits into one response."})
+	About: "limits the number of open todos in a conversation. The limit is low because Todos.List returns all todos at once."})
+
+var (
+	errInvalidTodoText = entity.DefineError(entity.Invalid, "invalid_todo_text",
+		"the text must be from 1 to {limit} bytes long")
+	errTooManyTodos = entity.DefineError(entity.TooLarge, "too_many_todos",
+		"a chat can have at most {limit} open todos; finish one first")
+)
 
 var todos = entity.TableBy[todospb.TodoKey]()
 
@@ -33,22 +40,22 @@ func add(tx *entity.Tx, req *todospb.AddRequest) (*todospb.AddResponse, error) {
 		return nil, err
 	}
 	if len(req.Text) == 0 || len(req.Text) > maxTextBytes {
-		return nil, entity.Errorf(entity.Invalid, "the text must have between 1 and %d bytes", maxTextBytes)
+		return nil, errInvalidTodoText.With(maxTextBytes)
 	}
 	open := 0
 	for range todos.Scan(tx, nil) {
 		open++
 	}
 	if most := maxTodos.Of(tx); open >= most {
-		return nil, entity.Errorf(entity.TooLarge, "a conversation can have at most %d open todos; finish one first", most)
+		return nil, errTooManyTodos.With(most)
 	}
 	seq := tx.Emit(&todospb.TodoAdded{})
 	todos.Put(tx, todospb.TodoKey{Seq: seq}, &todospb.Todo{Text: req.Text, Member: me.Number})
 	return &todospb.AddResponse{Seq: seq}, nil
 }
 
-// finish can be called by any member. If two members finish the same todo, the second call
-// changes nothing.
+// finish removes a todo from the list. Any member may call it, and finishing the same todo again has no
+// effect.
 func finish(tx *entity.Tx, req *todospb.FinishRequest) (*todospb.FinishResponse, error) {
 	if _, err := conversation.RequireMember(tx); err != nil {
 		return nil, err
@@ -61,11 +68,11 @@ func finish(tx *entity.Tx, req *todospb.FinishRequest) (*todospb.FinishResponse,
 	return &todospb.FinishResponse{}, nil
 }
 
-// validateLink checks a Custom message of type "todo", with which people show each other a todo:
-// its data is the seq of the todo.
+// validateLink validates a custom message of type "todo", which links to a todo. Its data must be a
+// decimal seq.
 func validateLink(_ *policy.Policy, data string) error {
 	if _, err := strconv.ParseUint(data, 10, 64); err != nil {
-		return entity.Errorf(entity.Invalid, "the data of a todo must be its seq")
+		return entity.ErrFieldInvalid.With("data", "must be the seq of a todo")
 	}
 	return nil
 }

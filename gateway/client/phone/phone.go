@@ -19,51 +19,58 @@ import (
 )
 
 const (
-	// MinContactTime is how long two phones must be together. People who only pass each other have not met.
+	// MinContactTime is how long two phones must stay in range to record an encounter. It excludes
+	// passersby.
 	MinContactTime = 5 * time.Minute
-	// MinSignal is the signal, in dBm, below which a phone is too far away or behind a wall.
+	// MinSignal is the minimum signal strength in dBm. A weaker signal suggests that the peer is far away
+	// or behind a wall.
 	MinSignal = -80
 
-	// greetingTimeout is how long a phone waits to see another one again. By then that has another radio address.
+	// greetingTimeout is how long a key exchange waits for a second sighting of the peer. After that, the
+	// peer's Bluetooth address will have rotated.
 	greetingTimeout = 20 * time.Minute
-	// maxGreeted bounds the phones that one waits for, in a crowd or beside somebody who makes up addresses.
+	// maxGreeted limits the number of tracked peers, which could otherwise grow in a crowd or through
+	// spoofed addresses.
 	maxGreeted = 200
-	// areaTTL is how long a phone remembers where it has met somebody: as long as a server usually lists them.
+	// areaTTL is how long a phone stores the area of an encounter. It matches the server's usual retention
+	// of encounters.
 	areaTTL = 14 * 24 * time.Hour
 
 	keyBytes, helloBytes, proofBytes = 32, 32 + 4, meeting.WordBytes / 2
 )
 
-// A Radio is the one characteristic of the Bluetooth service of another phone, for one connection.
+// A Radio is a connection to the single characteristic of a peer's Bluetooth service.
 type Radio interface {
-	// Exchange writes to it, and reads the answer.
+	// Exchange writes to the characteristic and reads the response.
 	Exchange(written []byte) (read []byte, err error)
 }
 
-// A Sighting is another phone as this one's radio reports it.
+// A Sighting is a Bluetooth scan result for a peer.
 type Sighting struct {
-	Address string // which that phone's system changes from time to time
+	Address string // Bluetooth address, which the peer's OS rotates periodically
 	Signal  int    // in dBm
 	At      time.Time
 }
 
-// A Phone is the side of an app that meets other phones. One connection serves both: one calls Discover, the other Answer.
-// The zero value has met nobody. It must not be used concurrently.
+// A Phone implements the device side of the encounter protocol. The phone that opens a connection calls
+// Discover and its peer calls Answer, so one connection records the encounter on both. The zero value is
+// ready to use. A Phone is not safe for concurrent use.
 type Phone struct {
-	// Private has the places at which it neither greets nor answers. That counts from its first fix there to its first one
-	// elsewhere, so an app asks for a fix when it finds another phone and its last one is old.
+	// Private lists the zones in which the phone neither contacts nor responds to peers. The check uses
+	// the latest location fix, so an app should refresh a stale fix when it discovers a peer.
 	Private geo.PrivacyZones
 
-	fix     geo.Fix  // the last one
-	cell    geo.Area // what it said for that; zero: nothing
+	fix     geo.Fix  // latest location fix
+	cell    geo.Area // cell reported for fix, or zero if none
 	stays   geo.Stays
-	areas   map[meeting.Part][]geo.Area // in which it has kept words
-	greeted map[string]*greeting        // by radio address
+	areas   map[meeting.Part][]geo.Area // where encounters took place
+	greeted map[string]*greeting        // by Bluetooth address
 	kept    map[meeting.Part][]meeting.Word
-	counted map[meeting.Part]int // also the words that were reported
+	counted map[meeting.Part]int // number of tokens, including those already reported
 }
 
-// A greeting is a word that counts once the other phone is seen again.
+// A greeting is a completed key exchange. It becomes an encounter if the peer is seen again after
+// MinContactTime.
 type greeting struct {
 	at          time.Time
 	part        meeting.Part
@@ -71,8 +78,8 @@ type greeting struct {
 	done        bool
 }
 
-// Move takes a fix, and returns the cell for Nearby.Show or Nearby.Move. At a private place there is none, and
-// the app calls Nearby.Hide.
+// Move records a location fix and returns the cell to pass to Nearby.Show or Nearby.Move. If private is
+// true, the phone is at a private place and the app should call Nearby.Hide instead.
 func (p *Phone) Move(f geo.Fix) (cell geo.Area, private bool) {
 	p.forgetAreas(f.At)
 	if p.fix, p.cell = f, 0; p.Private.Contains(f) {
@@ -82,7 +89,8 @@ func (p *Phone) Move(f geo.Fix) (cell geo.Area, private bool) {
 	return p.cell, false
 }
 
-// Discover greets another phone, or asks whether it is still there. It does nothing if neither is due.
+// Discover handles a sighting of a peer. It exchanges keys with a new peer, or confirms the encounter with
+// a known peer once MinContactTime has passed.
 func (p *Phone) Discover(s Sighting, other Radio) error {
 	switch g := p.known(s); {
 	case s.Signal < MinSignal, p.silent():
@@ -106,17 +114,17 @@ func (p *Phone) Discover(s Sighting, other Radio) error {
 	return nil
 }
 
-var errStranger = errors.New("this is not the phone that was greeted five minutes ago")
+var errStranger = errors.New("the peer does not match an earlier key exchange")
 
-// Answer returns what a phone reads that has connected to this one and written something.
+// Answer handles a peer's write to this phone's characteristic and returns the response.
 func (p *Phone) Answer(s Sighting, written []byte) ([]byte, error) {
 	switch g := p.known(s); {
-	case s.Signal < MinSignal, p.silent(): // The other one must not learn that this place is private.
+	case s.Signal < MinSignal, p.silent(): // Use the same error, so as not to reveal a private place.
 		return nil, errors.New("the other phone is too far away")
 	case len(written) == helloBytes && len(p.greeted) < maxGreeted:
 		key, part := newKey(), meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
 		if own := meeting.PartOf(s.At); part != own && part != own-1 && part != own+1 {
-			return nil, errors.New("one of the two clocks is wrong by more than six hours")
+			return nil, errors.New("the phones' clocks differ by more than 6 hours")
 		}
 		return key.PublicKey().Bytes(), p.greet(s, key, written[:keyBytes], part)
 	case g.due(s) && bytes.Equal(written, g.again[:proofBytes]):
@@ -126,18 +134,19 @@ func (p *Phone) Answer(s Sighting, written []byte) ([]byte, error) {
 	return nil, errStranger
 }
 
-// Words returns what the phone has to report, and forgets it. An app reports within a day.
+// Words returns and clears the unreported encounter tokens. The app should report them within a day.
 func (p *Phone) Words() map[meeting.Part][]meeting.Word {
 	kept := p.kept
 	p.kept = nil
 	return kept
 }
 
-// Where returns the areas in which the phone has met somebody in a part, for the app to show beside an encounter.
-// It does not know whom it has met in which.
+// Where returns the areas in which the phone had encounters during a six-hour period, for display. The
+// phone does not know which user it met in which area.
 func (p *Phone) Where(part meeting.Part) []geo.Area { return slices.Clone(p.areas[part]) }
 
-// silent reports whether the phone may be at a private place. Without a fix that can be any of them.
+// silent reports whether the phone might be at a private place. If it has private places but no location
+// fix, it assumes so.
 func (p *Phone) silent() bool {
 	return len(p.Private) > 0 && (p.fix == geo.Fix{} || p.Private.Contains(p.fix))
 }
@@ -147,7 +156,7 @@ func (p *Phone) forgetAreas(now time.Time) {
 	maps.DeleteFunc(p.areas, func(part meeting.Part, _ []geo.Area) bool { return part < oldest })
 }
 
-// known forgets what is old, and returns the greeting of a phone, or nil.
+// known removes expired state and returns the greeting for the sighted peer, or nil.
 func (p *Phone) known(s Sighting) *greeting {
 	p.forgetAreas(s.At)
 	maps.DeleteFunc(p.greeted, func(_ string, g *greeting) bool { return s.At.Sub(g.at).Abs() > greetingTimeout })
@@ -159,7 +168,7 @@ func (g *greeting) due(s Sighting) bool {
 }
 
 func newKey() *ecdh.PrivateKey {
-	key, _ := ecdh.X25519().GenerateKey(rand.Reader) // Random numbers never fail.
+	key, _ := ecdh.X25519().GenerateKey(rand.Reader) // rand.Reader never fails.
 	return key
 }
 
@@ -199,7 +208,7 @@ func (p *Phone) rememberArea(part meeting.Part) {
 	}
 }
 
-// SimulatedRadio returns the radio of a phone as another one reaches it in a simulation. by is how it sees that other one.
+// SimulatedRadio returns an in-memory Radio connected to p. by is p's sighting of the connecting peer.
 func SimulatedRadio(p *Phone, by Sighting) Radio { return simulatedRadio{p, by} }
 
 type simulatedRadio struct {

@@ -28,25 +28,17 @@ const (
 const help = "If you are going through something very hard, a person can help more than an assistant: " +
 	"please talk to somebody whom you trust, or find a helpline at findahelpline.com. If you are in danger now, call your emergency number."
 
-var (
-	errNoScope = entity.Errorf(entity.Denied, "kith_tools needs a key with the scope read")
-	errNoRoom  = entity.Errorf(entity.Overloaded, "this assistant is writing too many answers; try again")
-)
-
 // refusals has the errors for the refusals of Assistants.Admit and of the reviewer.
 var refusals = map[pb.Generated_Ending]*httpapi.AIError{
-	pb.Generated_NO_CONSENT: {Status: http.StatusForbidden, Code: "consent_required",
-		Message: `agree to the purpose "assistants" first: in the app, or with Consents.Give`},
-	pb.Generated_REFUSED: {Status: http.StatusForbidden, Code: entity.Denied.String(), Message: "this account cannot ask assistants now"},
-	pb.Generated_QUOTA_EXCEEDED: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true,
-		Message: "you have used up your questions for now; they come back one by one, and Assistants.List says how many there are"},
-	pb.Generated_BUSY: {Status: http.StatusTooManyRequests, Code: entity.Exhausted.String(), RetryAfter: time.Second,
-		Message: "too many of your questions are open; wait for some answers"},
-	pb.Generated_BLOCKED:    {Status: http.StatusBadRequest, Code: "content_filter", Message: "the reviewer has refused this text"},
-	pb.Generated_SELF_HARM:  {Status: http.StatusBadRequest, Code: "self_harm", Message: help},
-	pb.Generated_WITHDRAWN:  {Status: http.StatusForbidden, Code: "withdrawn", Message: "a grant or the consent was taken back during the answer"},
-	pb.Generated_UNREVIEWED: {Status: http.StatusServiceUnavailable, Code: "reviewer_down", Message: "the reviewer cannot be reached, and nothing passes unreviewed"},
-	pb.Generated_SILENT:     {Status: http.StatusGatewayTimeout, Code: "model_silent", Message: "the model was silent for too long"},
+	pb.Generated_NO_CONSENT:     {Status: http.StatusForbidden, Code: "consent_required", Err: errAIConsentRequired},
+	pb.Generated_REFUSED:        {Status: http.StatusForbidden, Err: errAINotAllowed},
+	pb.Generated_QUOTA_EXCEEDED: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true, Err: errAIQuotaExceeded},
+	pb.Generated_BUSY:           {Status: http.StatusTooManyRequests, RetryAfter: time.Second, Err: errAITooManyPending},
+	pb.Generated_BLOCKED:        {Status: http.StatusBadRequest, Code: "content_filter", Err: errAIContentBlocked},
+	pb.Generated_SELF_HARM:      {Status: http.StatusBadRequest, Code: "self_harm", Err: errAISelfHarm},
+	pb.Generated_WITHDRAWN:      {Status: http.StatusForbidden, Code: "withdrawn", Err: errAIConsentWithdrawn},
+	pb.Generated_UNREVIEWED:     {Status: http.StatusServiceUnavailable, Code: "reviewer_down", Err: errAIModerationUnavailable},
+	pb.Generated_SILENT:         {Status: http.StatusGatewayTimeout, Code: "model_silent", Err: errAIModelTimeout},
 }
 
 // admittedRequest is a request that has passed admission. The caller must call complete.
@@ -132,7 +124,7 @@ func (a *admittedRequest) review(ctx context.Context, text string) error {
 
 // acquire waits for room at the model, which conversations use too.
 func (a *admittedRequest) acquire(ctx context.Context) (leave func(), err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errNoRoom)
+	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errAIAssistantBusy)
 	defer cancel()
 	return a.Acquire(ctx)
 }
@@ -171,12 +163,12 @@ func (a *admittedRequest) complete(err error) error {
 
 // providerError returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
 func providerError(f *llm.ProviderError) error {
-	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Message: "the model has failed", RetryAfter: f.RetryAfter, Final: !f.Transient}
+	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Err: errAIModelFailed, RetryAfter: f.RetryAfter, Final: !f.Transient}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		e.Status, e.Code, e.Message = http.StatusBadRequest, "model_refused", "the model has refused the request; it may be too long, or have a field that this model lacks"
+		e.Status, e.Code, e.Err = http.StatusBadRequest, "model_refused", errAIModelRejected
 	case http.StatusTooManyRequests:
-		e.Status, e.Code, e.Message = http.StatusServiceUnavailable, entity.Overloaded.String(), "the model is overloaded; try again"
+		e.Status, e.Code, e.Err = http.StatusServiceUnavailable, entity.Overloaded.String(), errAIModelOverloaded
 	}
 	return e
 }

@@ -34,7 +34,7 @@ type object = map[string]any
 
 var errNoModel = &httpapi.AIError{
 	Status: http.StatusNotFound, Code: "model_not_found", Param: "model",
-	Message: "model must be the name of an assistant; GET /v1/models lists them",
+	Err: errAIModelNotFound,
 }
 
 // Models answers /v1/models with the tenant's assistants, or with one of them.

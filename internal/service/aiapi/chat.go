@@ -44,7 +44,7 @@ func (api *API) Chat(ctx context.Context, q *httpapi.AIRequest) (any, error) {
 		return nil, err
 	}
 	if len(req.KithTools) > 0 && !q.MayRead {
-		return nil, errNoScope
+		return nil, errAIToolsScopeRequired
 	}
 	ctx, u, err := api.admit(ctx, q, a, len(req.KithTools) > 0)
 	if err != nil {

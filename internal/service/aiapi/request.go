@@ -11,7 +11,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/internal/llm"
 )
@@ -122,7 +121,7 @@ func valuesIn(body []byte) (n int) {
 }
 
 func invalid(param, format string, args ...any) error {
-	return &httpapi.AIError{Status: http.StatusBadRequest, Code: entity.Invalid.String(), Param: param, Message: fmt.Sprintf(format, args...)}
+	return &httpapi.AIError{Status: http.StatusBadRequest, Param: param, Err: errAIInvalidRequest.With(fmt.Sprintf(format, args...))}
 }
 
 // parseChat reads and checks a request, and completes its Request.

@@ -47,7 +47,7 @@ func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
 	case err != nil || pb.FindCredential(at.Credentials, c.Method, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
-		return account{barred: errCredentialBarred.With(user.FormatTime(holder.BarredUntil))}, nil
+		return account{barred: errCredentialBarred.With(user.TimeLabel(holder.BarredUntil))}, nil
 	case at.Erased: // The erasure has not reached the name's entity yet, and may still bar it.
 		return account{stale: holder.UserId, barred: errCredentialBeingReleased}, nil
 	case holder.Reserved:

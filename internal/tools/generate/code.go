@@ -35,6 +35,7 @@ type codeIndex struct {
 	contract
 	bodies map[types.Object]fragment // of functions, and the values of package variables
 	keys   map[types.Object]string   // the names of policy keys, by their variables
+	errors map[types.Object]string   // declared errors as "code reason: message", by their variables
 	parts  map[string][]fragment     // handlers and hooks, by the Go type of their request or event
 }
 
@@ -67,7 +68,7 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, err
 	if err != nil {
 		return nil, fmt.Errorf("read the handlers: %w", err)
 	}
-	all := &codeIndex{c, map[types.Object]fragment{}, map[types.Object]string{}, map[string][]fragment{}}
+	all := &codeIndex{c, map[types.Object]fragment{}, map[types.Object]string{}, map[types.Object]string{}, map[string][]fragment{}}
 	for pkg := range packages.Postorder(loaded) {
 		for _, file := range pkg.Syntax {
 			if strings.HasPrefix(pkg.PkgPath, module+"/") && !ast.IsGenerated(file) {
@@ -183,6 +184,9 @@ func branch(body fragment, request string) (run []fragment) {
 func (c *codeIndex) variable(v types.Object, value fragment) {
 	if call, ok := value.node.(*ast.CallExpr); ok && len(call.Args) > 0 {
 		switch kernelCall(value.pkg.TypesInfo, call) {
+		case "DefineError":
+			c.errors[v] = errorText(value.pkg.TypesInfo, call.Args)
+			return
 		case "NewInt", "NewDuration", "NewBool":
 			if name := value.pkg.TypesInfo.Types[call.Args[0]].Value; name != nil {
 				c.keys[v] = constant.StringVal(name)
@@ -191,6 +195,17 @@ func (c *codeIndex) variable(v types.Object, value fragment) {
 		}
 	}
 	c.bodies[v] = value
+}
+
+// errorText formats the arguments of entity.DefineError as "code reason: message". It returns "" if
+// they are not constants.
+func errorText(info *types.Info, args []ast.Expr) string {
+	if len(args) != 3 || info.Types[args[1]].Value == nil || info.Types[args[2]].Value == nil {
+		return ""
+	}
+	code := types.ExprString(args[0])
+	code = strings.ToLower(wordStart.ReplaceAllString(code[strings.LastIndexByte(code, '.')+1:], "_$0"))
+	return code + " " + constant.StringVal(info.Types[args[1]].Value) + ": " + constant.StringVal(info.Types[args[2]].Value)
 }
 
 // part notes a call that makes a handler, a hook or a definition.

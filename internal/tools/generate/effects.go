@@ -19,7 +19,7 @@ import (
 type effects struct {
 	Events []string `json:"events,omitempty"` // of the call itself
 	Later  []string `json:"later,omitempty"`  // of its tells
-	// "code: sentence". In a sentence, {key} is the value of a policy key and … is any other value.
+	// Each is "code reason: message". In the message, {key} is the value of a policy key and … is any other value.
 	Refusals []string `json:"refusals,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // policy keys
 }
@@ -27,8 +27,8 @@ type effects struct {
 const anyValue = "…"
 
 var (
-	verb      = regexp.MustCompile(`%[-+#.0-9]*[a-zA-Z]`)
-	wordStart = regexp.MustCompile(`\B[A-Z]`)
+	errorParam = regexp.MustCompile(`\{[a-z_]+\}`)
+	wordStart  = regexp.MustCompile(`\B[A-Z]`)
 )
 
 func (e effects) without(o effects) effects {
@@ -173,6 +173,8 @@ func (w *walker) follow(p fragment, arguments string, known values) {
 		case *ast.Ident:
 			if o := origin(info.Uses[n]); w.keys[o] != "" {
 				w.limits[w.keys[o]] = true
+			} else if text := w.errors[o]; text != "" && !errorParam.MatchString(text) {
+				w.refusals[effectSite{text, n.Pos(), p.inService()}] = true
 			} else if !called[o] {
 				w.enter(p, w.bodies[o], "", values{})
 			}
@@ -241,12 +243,15 @@ func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 		return false
 	case name == "Defined":
 		w.run(definitions)
-	case name == "Errorf" && len(call.Args) >= 2:
-		w.refusal(in, call.Args, known)
+	case name == "With":
+		w.refusal(in, call, known)
 	case strings.HasPrefix(name, "Emit") && len(call.Args) > 0:
 		w.emit(goType(info.TypeOf(call.Args[0])), call.Pos())
 	}
 	callee := origin(typeutil.Callee(info, call))
+	if f, ok := callee.(*types.Func); ok && f.FullName() == "errors.Is" {
+		return false // Comparing with an error does not return it.
+	}
 	passed, arguments := values{}, ""
 	if f, ok := callee.(*types.Func); ok {
 		for i, arg := range call.Args[:min(len(call.Args), f.Signature().Params().Len())] {
@@ -259,21 +264,22 @@ func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 	return true
 }
 
-func (w *walker) refusal(in fragment, args []ast.Expr, known values) {
-	info := in.pkg.TypesInfo
-	if info.Types[args[0]].Value == nil {
-		return // It passes on the code of another refusal.
+// refusal records a call of entity.Error.With, with the parameter values that are known statically.
+func (w *walker) refusal(in fragment, call *ast.CallExpr, known values) {
+	info, args, text := in.pkg.TypesInfo, call.Args, ""
+	for n := range ast.Preorder(call.Fun) {
+		if name, ok := n.(*ast.Ident); ok {
+			text += w.errors[info.Uses[name]]
+		}
 	}
-	name := types.ExprString(args[0])
-	name = strings.ToLower(wordStart.ReplaceAllString(name[strings.LastIndexByte(name, '.')+1:], "_$0"))
-	next := 1
-	text := name + ": " + verb.ReplaceAllStringFunc(w.value(info, args[1], known), func(verb string) string {
-		if next++; next >= len(args) || verb != "%s" && verb != "%d" {
+	text = errorParam.ReplaceAllStringFunc(text, func(string) (value string) {
+		if len(args) == 0 {
 			return anyValue
 		}
-		return w.value(info, args[next], known)
+		value, args = w.value(info, args[0], known), args[1:]
+		return value
 	})
-	w.refusals[effectSite{text, args[0].Pos(), in.inService()}] = true
+	w.refusals[effectSite{text, call.Pos(), in.inService()}] = true
 }
 
 // value returns what a sentence says in the place of an expression.

@@ -11,6 +11,6 @@ createServer(async (req, resp) => {
     console.log(JSON.stringify({ id: req.headers['webhook-id'], ...event }));
     resp.writeHead(204).end();
   } catch {
-    resp.writeHead(400).end(); // It is not from Kith, or was modified.
+    resp.writeHead(400).end(); // The signature is missing or invalid.
   }
 }).listen(process.env.PORT ?? 3000, process.env.HOST);

@@ -71,14 +71,8 @@ export async function showReclaimStatus() {
 
 /** localizeReclaimError rethrows a recovery error with a more specific message in the user's language. */
 export function localizeReclaimError(no: ApiError): never {
-  const words =
-    no.code === 'conflict' ? strings.otherAccount : no.english.startsWith('this is in no account') && strings.noAnchor;
-  const needs = no.code === 'denied' && /^this needs (.+)/.exec(no.english)?.[1];
-  throw needs
-    ? new ApiError(no.code, strings.needs(needs === 'your password' ? strings.ways.PASSWORD : needs))
-    : words
-      ? new ApiError(no.code, words)
-      : no;
+  const text = no.code === 'conflict' ? strings.otherAccount : no.reason === 'no_account_to_recover' && strings.noAnchor;
+  throw text ? new ApiError(no.code, text) : no;
 }
 
 /**

@@ -1,4 +1,5 @@
-// The way to the server without a socket: for signing in, and for people who may not open one yet.
+// HTTP transport for API calls. Used for sign-in and for users who are not yet allowed to open a
+// WebSocket.
 
 import { deviceInfo, toApiError, ApiError, type Method, type Reply, type Request } from './socket.ts';
 import { saveSession, randomId, session, type Session } from './session.ts';
@@ -21,11 +22,14 @@ async function post<M extends Method>(
     signal: AbortSignal.timeout(within),
   }).catch(lost);
   const body = (await answer.json().catch(lost)) as Reply<M> & { code?: string; detail?: string };
-  if (!answer.ok) throw await toApiError(body.code ?? '', body.detail ?? '');
+  if (!answer.ok) throw await toApiError(body);
   return body;
 }
 
-/** httpCall does something over HTTP, as whoever is signed in. It throws an ApiError, also after so many ms. */
+/**
+ * httpCall calls an API method as the signed-in user, refreshing an expired token once. It throws an
+ * ApiError on failure or after a timeout of `within` ms.
+ */
 export async function httpCall<M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> {
   if (method.startsWith('SignIn.')) return post(method, request);
   return post(method, request, session()?.token, within).catch(async (no: ApiError) => {
@@ -34,7 +38,7 @@ export async function httpCall<M extends Method>(method: M, request: Request<M>,
   });
 }
 
-/** sharedStorage is shared by all tabs. In a browser that refuses storage, it lasts as long as the page. */
+/** sharedStorage is localStorage, or an in-memory fallback if the browser blocks storage. */
 export const sharedStorage: Record<string, string | undefined> = (() => {
   try {
     return localStorage;
@@ -45,16 +49,19 @@ export const sharedStorage: Record<string, string | undefined> = (() => {
 
 const secret = 'kith-installation';
 
-/** installation makes this browser a device that the server knows again, also after signing out. */
+/** installation returns the identity by which the server recognizes this browser, even after sign-out. */
 export function installation(): Installation {
   const { model, os, app } = deviceInfo();
   return { secret: (sharedStorage[secret] ??= randomId()), model, os, app };
 }
 
-/** The refresh token is in a cookie that no script can read. Under this name are a mark that there is one, and the id of its next use. */
+/**
+ * next returns the storage key for the request ID of the next token refresh. The key's presence also shows
+ * that a refresh token exists, since scripts cannot see its HttpOnly cookie.
+ */
 const next = (who = session()) => `kith-refresh ${who?.user} ${who?.device}`;
 
-/** canRefreshToken says whether the person has signed in here, and not by a link. */
+/** canRefreshToken reports whether the session has a refresh token. Sessions from sign-in links do not. */
 export const canRefreshToken = () => Boolean(sharedStorage[next()]);
 
 export function acceptTokens(tokens: Tokens): Session {
@@ -63,7 +70,10 @@ export function acceptTokens(tokens: Tokens): Session {
   return who;
 }
 
-/** refreshToken gets the next token. Tabs take turns, and a request without a reply is repeated with its id: otherwise the server would see a thief. */
+/**
+ * refreshToken returns a new access token. Tabs refresh under a lock, and retries reuse the request ID.
+ * Otherwise the server would detect refresh token reuse and treat it as theft.
+ */
 export function refreshToken(who = session()): Promise<string> {
   const name = next(who);
   const signedIn = sharedStorage[name];
@@ -76,15 +86,16 @@ export function refreshToken(who = session()): Promise<string> {
       request_id,
     });
     await dropId(name);
-    if (signedIn && !sharedStorage[name]) throw new ApiError('unauthorized', ''); // They have signed out meanwhile.
+    if (signedIn && !sharedStorage[name]) throw new ApiError('unauthorized', ''); // The user signed out during the refresh.
     return acceptTokens(tokens!).token;
   };
   return navigator.locks?.request(name, ask) ?? ask();
 }
 
 /**
- * unanswered returns the id that it was given first, until that renewal has had its reply. The shelf alone would not do, because a
- * lock can reach the next tab before a change of the shelf does. It fails where there is no cache, as on pages without TLS.
+ * unanswered returns the request ID of the pending refresh, storing `id` if there is none. It uses the
+ * Cache API because another tab can acquire the lock before it sees a localStorage write. It throws if the
+ * Cache API is unavailable, as on plain HTTP.
  */
 async function unanswered(name: string, id: string): Promise<string> {
   const cache = await caches.open(name);
@@ -93,24 +104,30 @@ async function unanswered(name: string, id: string): Promise<string> {
   return first?.text() ?? id;
 }
 
-const dropId = (name: string) => self.caches?.delete(name).catch(() => {}); // Then the id is used once more, which does no harm.
+const dropId = (name: string) => self.caches?.delete(name).catch(() => {}); // On failure the ID is reused, which is harmless.
 
 function dropMark(name: string) {
   delete sharedStorage[name];
   void dropId(name);
 }
 
-/** dropCookie is for a device that the server has ended. Only the server can delete the cookie, and does when it refuses it. */
+/**
+ * dropCookie clears the refresh cookie of a signed-out device. Scripts cannot delete the cookie, so it
+ * attempts a refresh, and the server deletes the cookie when rejecting it.
+ */
 export async function dropCookie() {
   const mine = next();
   if (canRefreshToken()) await refreshToken().catch(() => {});
   dropMark(mine);
 }
 
-/** A device that cannot reach the server for so long is signed out without it. */
+/** How long to wait for the server, in ms, before signing out locally. */
 const signOutTimeout = 2000;
 
-/** signOutDevice signs this device out. If the server does not hear it, the cookie loses the secret that it needs. */
+/**
+ * signOutDevice signs this device out. If the server is unreachable, it deletes the installation secret,
+ * which makes the refresh cookie unusable.
+ */
 export async function signOutDevice() {
   const [mine, cookie] = [next(), canRefreshToken()];
   const told = httpCall('Devices.SignOut', { device_id: session()?.device })

@@ -1,4 +1,4 @@
-// The way to the server: one socket, typed calls, and what the server says by itself.
+// WebSocket transport: typed API calls and server-pushed events over one Centrifuge connection.
 
 import { batch, signal } from '@preact/signals';
 import { Centrifuge, type ClientEvents } from 'centrifuge';
@@ -10,82 +10,75 @@ export type Method = keyof Methods;
 export type Request<M extends Method> = Methods[M][0];
 export type Reply<M extends Method> = Methods[M][1];
 
-/** The server's codes (docs/requests.md), by their numbers on the socket. */
-const codes: Record<number, string> = {
-  100: 'internal',
-  101: 'unauthorized',
-  103: 'denied',
-  104: 'unsupported',
-  107: 'invalid',
-  109: 'unauthorized',
-  111: 'exhausted',
-  404: 'not_found',
-  409: 'conflict',
-  410: 'expired',
-  413: 'too_large',
-  500: 'damaged',
-  503: 'overloaded',
-  504: 'unknown',
-};
+/** Problem is an error as the server sends it. See docs/requests.md. */
+export interface Problem {
+  code?: string;
+  reason?: string;
+  detail?: string;
+  params?: Record<string, string>;
+}
 
-/** After these it helps to ask again; `lost` says that there was no answer at all. */
+/** Retryable error codes. `lost` is set by the client when no response arrived. */
 const passing = new Set(['lost', 'exhausted', 'overloaded', 'unknown']);
 
-/** ApiError is an answer that says no: a code for programs, and the server's sentence. */
+/** ApiError is a failed request. Branch on `code` or `reason`; `message` is only for display. */
 export class ApiError extends Error {
   readonly code: string;
-  readonly english: string; // As the server has said it, for screens that take a value out of it.
-  constructor(code: string, sentence: string, english = sentence) {
-    super(sentence);
+  reason?: string;
+  params?: Problem['params'];
+  constructor(code: string, message: string) {
+    super(message);
     this.code = code;
-    this.english = english;
   }
   get passing() {
     return passing.has(this.code);
   }
 }
 
-/** toApiError is what the server has said, in the person's language if that can be loaded. What it calls a meetup is an event on the screen. */
-export async function toApiError(code: string, sentence: string): Promise<ApiError> {
-  const to = language.value;
-  return new ApiError(
-    code,
-    to === 'en'
-      ? sentence.replace(/(\ba )?meetup/g, (_, a) => (a ? 'an event' : 'event'))
-      : await import('../i18n/refusals.ts').then(
-          (m) => m.translateRefusal(sentence, to),
-          () => sentence,
-        ),
-    sentence,
-  );
+const errorTexts: Record<string, () => Promise<{ default: Record<string, string> }>> = {
+  ru: () => import('../i18n/errors/ru.json'),
+  zh: () => import('../i18n/errors/zh.json'),
+};
+
+/** formatParam shows RFC 3339 times in the user's time zone, and other values unchanged. */
+const formatParam = (value = '') => (/^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(language.value) : value);
+
+/** toApiError translates a server error by its reason. Without a translation, it uses the server's English message. */
+export async function toApiError({ code = '', reason = '', detail = '', params }: Problem): Promise<ApiError> {
+  const texts = await errorTexts[language.value]?.().catch(() => undefined);
+  const message = texts?.default[reason]?.replace(/{(\w+)}/g, (_, name) => formatParam(params?.[name]));
+  return Object.assign(new ApiError(code, message ?? detail), { reason, params });
 }
 
-/** connected says whether the server hears us now. */
+/** connected is true while the WebSocket is connected. */
 export const connected = signal(false);
 
-/** closeCode is the code with which the server has closed the connection for good, or 0. */
+/** closeCode is the code of a terminal disconnect, or 0 if there has been none. */
 export const closeCode = signal(0);
 
-/** What the server says by itself. */
+/** Listener receives server-pushed events and connection changes. */
 export interface Listener {
-  /** An event of a log, in order; and a signal, which is in none. */
+  /** `event` receives durable log events in order. `signal` receives ephemeral events. */
   event(channel: string, event: Event): void;
   signal(event: Event): void;
-  /** The connection stands again: signals may have been lost. */
+  /** Called after each connect or reconnect. Signals sent while disconnected are lost. */
   connected(): void;
-  /** More has happened than comes by itself: ask for it. */
+  /** Called when the client may have missed updates and must sync. */
   behind(): void;
 }
 
-/** timeouts is how long a call waits, in ms. A page of a sync takes long on a slow network, and asking again only adds to it. */
+/**
+ * Call timeouts in ms. The reply timeout is long because sync pages are slow on a poor network, and
+ * retrying would only add traffic.
+ */
 const timeouts = { connection: 5000, reply: 30_000 };
 
 let client: Centrifuge | undefined;
 
-/** socket is for screens that are loaded later, and subscribe by themselves. */
+/** socket returns the Centrifuge client, for lazy-loaded screens that manage their own subscriptions. */
 export const socket = () => client;
 
-/** connect opens the connection, and keeps opening it until the server ends it for good. */
+/** connect opens the WebSocket and reconnects automatically until a terminal disconnect. */
 export function connect(token: string, listener: Listener) {
   client?.disconnect();
   client = new Centrifuge(address(), {
@@ -96,7 +89,7 @@ export function connect(token: string, listener: Listener) {
     minReconnectDelay: 300,
     maxReconnectDelay: 10_000,
   });
-  let joining = false; // The channels of a new connection are being named.
+  let joining = false; // True while a new connection reports its initial subscriptions.
   const events: Partial<ClientEvents> = {
     connected: () => {
       connected.value = joining = true;
@@ -104,9 +97,10 @@ export function connect(token: string, listener: Listener) {
         joining = false;
       });
       listener.connected();
-      listener.behind(); // Even if all events are recovered: how far people have read is in no log.
+      listener.behind(); // Sync even after a full recovery, because read markers are not in any log.
     },
-    // A conversation that comes or goes later is new, or has become small or large.
+    // Later subscription changes mean that a conversation was added or crossed the large-conversation
+    // threshold, so they trigger a sync.
     subscribed: (s) => {
       if (s.wasRecovering ? !s.recovered : !joining) listener.behind();
     },
@@ -128,12 +122,12 @@ export function connect(token: string, listener: Listener) {
   client.connect();
 }
 
-// Events that arrive close together are drawn together: one by one, thousands froze the page for
-// minutes. They are gathered for as long as the last drawing took, within these bounds, in ms.
+// Events are rendered in batches, because rendering thousands individually freezes the page for minutes.
+// The batching delay, in ms, follows the duration of the last render.
 const batchDelay = { least: 10, most: 500, now: 10 };
 const gathered: (() => void)[] = [];
 
-/** The event after a reply is not held back: it is usually what the person has just done. */
+/** The first event after a reply skips batching, because it usually reflects the user's own action. */
 let replied = false;
 
 function gather(tell: () => void) {
@@ -143,7 +137,10 @@ function gather(tell: () => void) {
   replied = false;
 }
 
-/** deliver passes on what was gathered. It also runs before each reply, which must not overtake an event. */
+/**
+ * deliver flushes the batched events. It also runs before each reply, so that replies never overtake
+ * events.
+ */
 function deliver() {
   if (!gathered.length) return;
   const began = performance.now();
@@ -153,25 +150,31 @@ function deliver() {
         tell();
       } catch (error) {
         reportError(error);
-      } // One event that fails must not take the others with it.
+      } // One failing handler must not drop the rest of the batch.
     }
   });
-  // Preact has queued the drawing as a microtask, so this one runs after it.
+  // Preact has already queued the render as a microtask, so this callback runs after the render.
   queueMicrotask(() => {
     batchDelay.now = Math.min(batchDelay.most, batchDelay.least + performance.now() - began);
   });
 }
 
-/** tooSlow is the code for a token that came too late. The SDK gives up, but a busy device or a bad network is enough for it. */
+/**
+ * Disconnect code for a client that authenticated too slowly. The SDK treats it as terminal, but a busy
+ * device or a poor network can cause it, so we reconnect.
+ */
 const tooSlow = 3502;
 
-/** codeSignedOut is the code for a device that was signed out on another one. */
+/** codeSignedOut is the disconnect code for a device that was signed out remotely. */
 export const codeSignedOut = 4502;
 
-/** codeExpired is the code for a token whose time is over. */
+/** codeExpired is the error code for an expired token. */
 export const codeExpired = 109;
 
-/** getToken is called when a token ends. After an error the SDK tries again; without a token it stops. */
+/**
+ * The SDK calls getToken when the token expires. It retries if getToken throws, and disconnects if the
+ * result is empty.
+ */
 async function getToken(): Promise<string> {
   const { refreshToken, canRefreshToken } = await import('./http.ts');
   const end = (code: number) => {
@@ -186,13 +189,13 @@ async function getToken(): Promise<string> {
       });
 }
 
-/** disconnect closes the connection for good. */
+/** disconnect closes the connection without reconnecting. */
 export function disconnect() {
   client?.disconnect();
   client = undefined;
 }
 
-/** call asks the server for something. It throws an ApiError. */
+/** call invokes an API method over the WebSocket. It throws an ApiError on failure. */
 export async function call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
   if (!client) throw new ApiError('lost', t.offline);
   try {
@@ -201,20 +204,22 @@ export async function call<M extends Method>(method: M, request: Request<M>): Pr
     return (await inTurn(method + JSON.stringify(request), client.rpc(method, request))).data as Reply<M>;
   } catch (e) {
     const { code = 0, message = '' } = e as { code?: number; message?: string };
-    if (codes[code] === 'exhausted') backOff();
-    throw code < 100 ? new ApiError('lost', t.offline) : await toApiError(codes[code] ?? `${code}`, message); // Below 100 are the SDK's own: it had no answer.
+    if (code < 100) throw new ApiError('lost', t.offline); // The SDK uses codes below 100 when it gets no response.
+    const problem = JSON.parse(message) as Problem;
+    if (problem.code === 'exhausted') backOff();
+    throw await toApiError(problem);
   } finally {
     deliver();
     replied = true;
   }
 }
 
-/** unanswered has the last call of each question that is on its way. */
+/** The latest in-flight call, keyed by method and request body. */
 const unanswered = new Map<string, Promise<unknown>>();
 
 /**
- * inTurn holds a reply back until the same question from before has its own. The server answers queries side by side, so
- * otherwise an old answer could come last, and would stay on the screen.
+ * inTurn delays a reply until earlier identical calls have settled. The server runs queries concurrently,
+ * so a stale reply could otherwise arrive last and overwrite newer data.
  */
 function inTurn<T>(question: string, reply: Promise<T>): Promise<T> {
   const earlier = unanswered.get(question);
@@ -227,11 +232,11 @@ function inTurn<T>(question: string, reply: Promise<T>): Promise<T> {
   return next;
 }
 
-/** Who has left a conversation often comes back: it is heard for a while longer. */
+/** How long to stay subscribed after a chat is closed, in ms. Users often reopen it. */
 const lingering = 30_000;
 const watchers = new Map<string, number>();
 
-/** watch hears the log of a large conversation until the returned function is called. */
+/** watch subscribes to a large conversation's events and returns a function that unsubscribes. */
 export function watch(conversation: number, listener: Listener, began: () => void): () => void {
   const channel = `c:${conversation}`;
   let subscription = client?.getSubscription(channel);
@@ -243,7 +248,7 @@ export function watch(conversation: number, listener: Listener, began: () => voi
     });
     subscription.on('unsubscribed', (u) => {
       if (u.code) listener.signal({ type: 'AccessChanged', channel, body: {} } as Event);
-    }); // 0: it was ended here.
+    }); // Code 0 means that this client unsubscribed.
   }
   if (subscription?.state === 'unsubscribed') subscription.subscribe();
   watchers.set(channel, (watchers.get(channel) ?? 0) + 1);
@@ -255,7 +260,10 @@ export function watch(conversation: number, listener: Listener, began: () => voi
   return () => setTimeout(leave, lingering);
 }
 
-/** watchPerson hears the card of a person, and each later one, until the returned function is called or the server refuses. */
+/**
+ * watchPerson calls `hear` with a user's card and with each update, or `refused` if the server rejects or
+ * ends the subscription. It returns a function that unsubscribes.
+ */
 export function watchPerson(
   id: string,
   conversation: number | undefined,
@@ -272,15 +280,14 @@ export function watchPerson(
   subscription.on('publication', (p) => hear(p.data));
   subscription.on('unsubscribed', (u) => {
     if (u.code) refused();
-  }); // 0: it was ended here.
+  }); // Code 0 means that this client unsubscribed.
   subscription.subscribe();
   return () => hearer.removeSubscription(subscription);
 }
 
-/** address is where the socket is: where the page came from. */
 const address = () => `${location.origin.replace('http', 'ws')}/connection/websocket`;
 
-/** deviceInfo says what people see of this browser in their list of devices. */
+/** deviceInfo describes this browser for the user's device list. */
 export function deviceInfo() {
   const agent = navigator.userAgent;
   const first = (names: string[]) => names.find((name) => agent.includes(name));

@@ -32,218 +32,337 @@ export interface Methods {
   'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
   /** History returns a page of messages. */
   'Messages.History': [HistoryRequest, HistoryResponse];
-  /** Pair adds an accessory, or returns the one that has this fingerprint. */
+  /**
+   * Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
+   * fingerprint again returns the existing ID. It fails with `too_many_accessories` at the limit set by
+   * the policy key `accessories`.
+   */
   'Accessories.Pair': [PairAccessoryRequest, PairAccessoryResponse];
-  /** Rename gives an accessory another name. */
+  /**
+   * Rename changes the name of one of the caller's accessories. It fails with `accessory_not_found` if the
+   * ID is unknown.
+   */
   'Accessories.Rename': [RenameAccessoryRequest, RenameAccessoryResponse];
-  /** Unpair deletes an accessory with its fingerprint. The log keeps its name. */
+  /**
+   * Unpair deletes one of the caller's accessories, including its fingerprint. The name remains in the
+   * change log. Unpairing an unknown ID has no effect.
+   */
   'Accessories.Unpair': [UnpairAccessoryRequest, UnpairAccessoryResponse];
-  /** List returns the caller's accessories, and what was done with them. */
+  /**
+   * List returns the caller's accessories and the last 100 changes to them. Log entries expire after
+   * `accessory_log_ttl`.
+   */
   'Accessories.List': [ListAccessoriesRequest, ListAccessoriesResponse];
-  /** Export asks for a copy. While there is one, it changes nothing. */
+  /**
+   * Export requests an export of the caller's data and notifies all their devices. The download becomes
+   * available after `export_delay` and stays available for `export_window`. If an export is already
+   * pending or available, the call returns its times. Otherwise, a request within `export_cooldown` of the
+   * previous one fails with `export_requested_recently`.
+   */
   'Accounts.Export': [ExportRequest, ExportResponse];
-  /** GetExport returns the copy that the caller has asked for. */
+  /** GetExport returns the status of the caller's data export. */
   'Accounts.GetExport': [GetExportRequest, GetExportResponse];
   /**
-   * StopExport takes back the request for a copy. A download in progress ends, and its file cannot
-   * be opened. A device that waits after an unusual sign-in may do this, too: it may be all that the owner has.
+   * StopExport cancels the caller's data export, if there is one. A download in progress is aborted, and
+   * its file cannot be opened. A new device that is not yet trusted may also call it, because it may be
+   * the owner's only device.
    */
   'Accounts.StopExport': [StopExportRequest, StopExportResponse];
   /**
-   * Delete erases the caller. Some servers wait for some days before they do it (policy key
-   * account_delete_delay). Until then the caller can only use CancelDelete, which takes it back.
-   * Afterwards nobody can.
+   * Delete permanently deletes the caller's account. If `account_delete_delay` is set, the account is
+   * locked for that period first, and CancelDelete can restore it until the period ends.
    */
   'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
-  /** DeletionPolicy returns what Delete does on this server. */
+  /**
+   * DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
+   * can be canceled.
+   */
   'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
-  /** CancelDelete takes back Delete. */
+  /** CancelDelete cancels the scheduled deletion of the caller's account. */
   'Accounts.CancelDelete': [CancelAccountDeletionRequest, CancelAccountDeletionResponse];
-  /** Get returns the settings of the caller's account. */
+  /** Get returns when the caller's account was created, and its inactivity limit. */
   'Accounts.Get': [GetAccountRequest, GetAccountResponse];
-  /** SetIdleDays sets after how many days without use the caller's account is deleted, as with Delete. */
+  /**
+   * SetIdleDays sets how many days the caller's account may be inactive before it is deleted
+   * automatically. AccountIdle warns the user 14 days in advance.
+   */
   'Accounts.SetIdleDays': [SetIdleDaysRequest, SetIdleDaysResponse];
   /**
-   * Declare stores the age band of the caller. A second call with another date is refused: a
-   * mistake is corrected with Correct, or by the app's own accounts, with the claim.
+   * Declare sets the caller's age band from their birth date. If the caller is too young, the call
+   * succeeds and returns `refused_until`. Once the band is set, a date in a different band fails with
+   * `birth_date_already_set`; only Correct or a token's `birthdate` claim can change it.
    */
   'Ages.Declare': [DeclareAgeRequest, DeclareAgeResponse];
-  /** Get returns what the server knows about the caller's age. */
+  /**
+   * Get returns the caller's age band, any age restrictions on their account, and the tenant's age
+   * settings.
+   */
   'Ages.Get': [GetAgeRequest, GetAgeResponse];
   /**
-   * Report says that somebody is too young for this server. They never learn who has said so, and
-   * the caller does not learn what comes of it. A second report about the same person replaces the first.
+   * Report reports a user as too young for this server. The reported user never learns who reported them,
+   * and the caller is not told the outcome. Reporting the same user again replaces the earlier report.
+   * After 20 users within `age_report_ttl`, it fails with `too_many_age_reports`.
    */
   'Ages.Report': [ReportAgeRequest, ReportAgeResponse];
-  /** ListReported returns a page of the people who were reported, and about whom nobody has decided. */
+  /**
+   * ListReported returns a page of the users who were reported as underage and are awaiting review. It
+   * requires a server key.
+   */
   'Ages.ListReported': [ListAgeReportedRequest, ListAgeReportedResponse];
-  /** Reports returns what is known and said about the age of a person. */
+  /** Reports returns a user's age band and the pending reports about their age. It requires a server key. */
   'Ages.Reports': [AgeReportsRequest, AgeReportsResponse];
   /**
-   * Correct replaces the age of a person with one that was checked, and deletes the reports about it.
-   * From then on the claim birthdate is ignored for them. Whoever is too young is erased at once,
-   * and cannot take that back.
+   * Correct sets a user's age from a verified birth date and deletes the reports about them. It requires a
+   * server key. Afterward, the `birthdate` claim in the user's tokens is ignored.
+   *
+   * If the user is too young, the call fails with `underage_erase_required` unless `erase` is set. With
+   * `erase`, the account is deleted immediately and permanently.
    */
   'Ages.Correct': [CorrectAgeRequest, CorrectAgeResponse];
-  /** Dismiss deletes the reports about a person, because their age is right. */
+  /**
+   * Dismiss confirms a user's declared age, deletes the reports about it and unfreezes the account. Later
+   * reports cannot freeze the account. It requires a server key.
+   */
   'Ages.Dismiss': [DismissAgeReportsRequest, DismissAgeReportsResponse];
-  /** Create publishes an empty album. The caller needs the rights SEND and ADD_TO_ALBUMS. */
+  /** Create publishes an empty album. It requires the SEND and ADD_TO_ALBUMS rights. */
   'Albums.Create': [CreateAlbumRequest, CreateAlbumResponse];
-  /** Change changes the title of an album, its cover, or who may add to it. Only its maker may. */
+  /**
+   * Change updates an album's title, cover or sharing setting. Only the album's creator can call it; other
+   * users get `not_album_creator`.
+   */
   'Albums.Change': [ChangeAlbumRequest, ChangeAlbumResponse];
-  /** List returns the albums that the caller may read, the latest first. */
+  /** List returns the albums in a tribe or on a page that the caller can read, newest first. */
   'Albums.List': [ListAlbumsRequest, ListAlbumsResponse];
-  /** Get returns an album. If the caller may not read it, the error is the same as if there were none. */
+  /**
+   * Get returns an album. It fails with `album_not_found` if the album does not exist or the caller cannot
+   * read it.
+   */
   'Albums.Get': [GetAlbumRequest, GetAlbumResponse];
-  /** Items returns the items of an album that the caller may see, in the order in which they were added. */
+  /** Items returns the album items that are visible to the caller, oldest first. */
   'Albums.Items': [AlbumItemsRequest, AlbumItemsResponse];
   /**
-   * Add adds images and videos that the caller has uploaded. They need the right ADD_TO_ALBUMS, and the album must be
-   * theirs or shared; to that of somebody else they can add 100. An album with items of others cannot get more readers. A file that
-   * others have removed from the album, or that was removed after a removal request, cannot be added to it again.
+   * Add adds images and videos that the caller has uploaded to an album. It requires the ADD_TO_ALBUMS
+   * right, and the album must be shared or created by the caller. Once an album contains items from other
+   * users, its audience cannot be widened.
+   *
+   * An album holds up to 500 items (`album_full`), and each user other than its creator can add up to 100.
+   * A file cannot be added again if another user removed it, or if it was removed after a removal request
+   * (`album_file_banned`).
    */
   'Albums.Add': [AddToAlbumRequest, AddToAlbumResponse];
-  /** Caption changes the caption of an item that the caller has added. */
+  /** Caption sets or clears an item's caption. Only the item's uploader can call it. */
   'Albums.Caption': [CaptionAlbumItemRequest, CaptionAlbumItemResponse];
-  /** Remove deletes an item. Whoever has added it may, also after they have left, and so may the album's maker and moderators. */
+  /**
+   * Remove deletes an item from an album. The album's creator and moderators can remove any item.
+   * Uploaders can remove their own items, even after leaving.
+   */
   'Albums.Remove': [RemoveAlbumItemRequest, RemoveAlbumItemResponse];
   /**
-   * RequestRemoval says "I am in this image, and want it removed". Anybody who sees an item may, once. Whoever has added it and the
-   * moderators get a notice that names nobody, and answer with Remove or DeclineRemoval; then the caller gets a notice. Meanwhile the
-   * item is hidden, and without an answer it is removed. But removal requests hide at most a quarter of an album, of what one
-   * person has added a quarter or five items, and those of one person five items: further ones only wait for an answer.
+   * RequestRemoval asks for an item to be removed because the caller appears in it. Any user who can see
+   * the item can ask once (`removal_already_requested`). The uploader and the moderators receive an
+   * anonymous notice, and respond with Remove or DeclineRemoval. The caller is notified of the result.
+   *
+   * The item is hidden while the request is pending, and is removed if no one responds within
+   * `removal_request_timeout`. To limit abuse, requests can hide at most:
+   * - a quarter of an album
+   * - a quarter of one uploader's items, or 5 if that is more
+   * - 5 items per requester
+   *
+   * Beyond these limits, the item stays visible unless a user removes it.
    */
   'Albums.RequestRemoval': [RequestRemovalRequest, RequestRemovalResponse];
-  /** DeclineRemoval declines the removal requests about an item, which is then shown again. Whoever has added it and moderators may. */
+  /**
+   * DeclineRemoval declines all pending removal requests for an item and makes it visible again. Only the
+   * uploader and moderators can call it.
+   */
   'Albums.DeclineRemoval': [DeclineRemovalRequest, DeclineRemovalResponse];
-  /** List returns the assistants, and how many questions the caller has left. */
+  /**
+   * List returns the available assistants and the caller's remaining quota of questions
+   * (`assistant_questions_per_day`).
+   */
   'Assistants.List': [ListAssistantsRequest, ListAssistantsResponse];
-  /** OpenAnswers returns the answers of a conversation that have not ended. */
+  /**
+   * OpenAnswers returns the answers that are still being generated in a conversation. The caller must be a
+   * member.
+   */
   'Assistants.OpenAnswers': [OpenAnswersRequest, OpenAnswersResponse];
-  /** Text returns the text so far of an answer that has not ended, or the whole text of one that is longer than its message. */
+  /**
+   * Text returns the partial text of an answer in progress, or the full text of a finished answer that was
+   * truncated to fit in a message. Each response holds up to 12 KiB. It fails with `answer_not_found` if
+   * `seq` is not an open question or an answer that the caller can read.
+   */
   'Assistants.Text': [AnswerTextRequest, AnswerTextResponse];
   /**
-   * Receipt says what was read for an answer, and what has left the server. For others than the person who has asked, all
-   * sources are empty but their own messages and those that the answer cites.
+   * Receipt reports which data was sent to the model for an answer. Anyone who can read the answer may
+   * call it, but only the asker sees every source. Other callers see their own messages and the cited
+   * sources, and get empty entries for the rest.
    */
   'Assistants.Receipt': [AnswerReceiptRequest, AnswerReceipt];
-  /** Stop ends an answer with the text so far. The caller must have asked, or have the right DELETE_MESSAGES. */
+  /**
+   * Stop ends an answer early and keeps the text generated so far. The caller must be the asker or have
+   * the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Stopping a finished answer
+   * has no effect.
+   */
   'Assistants.Stop': [StopAnswerRequest, StopAnswerResponse];
   /**
-   * Grant lets an assistant read something when the caller asks it. It replaces a grant of the same scope and conversation.
-   * In a group an assistant only uses a grant for that group, because all members see the answer.
+   * Grant allows an assistant to read certain data when it answers the caller. It replaces an existing
+   * grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
+   * because all members see the answer.
+   *
+   * It fails with `assistant_consent_required` if the caller has not consented to the purpose
+   * "assistants", and with `too_many_grants` if the caller already has 20 grants.
    */
   'Assistants.Grant': [GrantRequest, GrantResponse];
   /**
-   * Revoke takes a grant back. Answers that use it end without their text, and earlier ones that have used it are no longer
-   * shown to the model.
+   * Revoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and
+   * their text is discarded. Earlier answers that used it are no longer included in the model's context.
    */
   'Assistants.Revoke': [RevokeGrantRequest, RevokeGrantResponse];
-  /** Grants returns the caller's grants, the latest first. */
+  /** Grants returns the caller's active grants, newest first. */
   'Assistants.Grants': [ListGrantsRequest, ListGrantsResponse];
-  /** Usage returns the record of the caller's questions, the latest first. */
+  /**
+   * Usage returns a page of the caller's usage records, one per question, newest first. Records expire
+   * after `assistant_record_ttl`.
+   */
   'Assistants.Usage': [ListUsageRequest, ListUsageResponse];
-  /** Audit returns the same record to a server key. The person's security log says that it was read. */
+  /**
+   * Audit returns a page of a user's usage records to a server key. The access is recorded in the user's
+   * security log.
+   */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
-  /** Create creates a user, also if the tenant lets nobody sign up. It does nothing if they exist. */
+  /**
+   * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
+   * returns `created` as false.
+   */
   'Users.Create': [CreateUserRequest, CreateUserResponse];
-  /** Get returns the state of a user's account. */
+  /**
+   * Get returns a user's creation time, online status and suspension. It fails with `user_not_found` if
+   * the user does not exist.
+   */
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
-   * Suspend disconnects somebody and keeps them out. They can still get a copy of their data, and
-   * delete it.
+   * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
+   * still export their data and delete their account.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate ends the suspension of a user. */
+  /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
-   * Token returns an access token for a user, in tenants with `accounts = "kith"`. If they have no
-   * credentials, whoever has the token can add the first one: it is an invitation, or a way back in.
-   * It stays valid when the key is revoked; Devices.SignOut ends it.
+   * Token issues an access token for a user, in tenants with `accounts = "kith"`. If the user has no
+   * credentials, the token's holder can add the first one, so the token can serve as an invitation or
+   * restore access. Revoking the server key does not invalidate the token; use Devices.SignOut for that.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
-  /** Set adds a post to the caller's favourites, moves it to another folder, or removes it. */
+  /**
+   * Set adds a post to the caller's favorites, moves it to another folder, or removes it. It fails with
+   * `too_many_favorites` if the caller already has 500.
+   */
   'Favourites.Set': [SetFavouriteRequest, SetFavouriteResponse];
-  /** List returns all of the caller's favourites, the latest first. */
+  /** List returns all of the caller's favorites, newest first. */
   'Favourites.List': [ListFavouritesRequest, ListFavouritesResponse];
-  /** Record records that the caller has opened a post or a tribe, unless they have paused that. It replaces the oldest record if there are too many. */
+  /**
+   * Record adds a post or tribe to the caller's history, unless the history is paused. The 300 most recent
+   * entries are kept, and each expires after `browsing_ttl`.
+   */
   'Browsing.Record': [RecordBrowsingRequest, RecordBrowsingResponse];
-  /** List returns all of the caller's records, the latest first. */
+  /** List returns the caller's entire history, most recently viewed first. */
   'Browsing.List': [ListBrowsedRequest, ListBrowsedResponse];
-  /** Pause stops the recording, or lets it go on. */
+  /** Pause pauses or resumes the caller's history. Existing entries are kept. */
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
-  /** Delete deletes one record, or all. */
+  /** Delete removes one entry from the caller's history, or clears the history. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
-  /** Missed returns the messages that matter most in a stretch of one conversation: by default, in what the caller has not read. */
+  /**
+   * Missed returns the most important messages in a range of one conversation. The range defaults to the
+   * caller's unread messages. The caller must be able to read the conversation.
+   */
   'Catchup.Missed': [MissedRequest, MissedResponse];
   /**
-   * Overview returns the same for up to eight of the caller's dialogs with unread messages, with three messages for each. Those that
-   * mention the caller come first, then direct ones, then the latest. It leaves out requests and hidden dialogs, and muted or
-   * archived ones unless they mention the caller.
+   * Overview summarizes up to 8 of the caller's unread chats, with up to 3 highlights each. Chats that
+   * mention the caller come first, then direct chats, then the rest by recency. Message requests and
+   * hidden chats are omitted. Muted and archived chats are included only if they mention the caller.
    */
   'Catchup.Overview': [MissedOverviewRequest, MissedOverviewResponse];
-  /** Create creates a channel, whose owner is the caller. */
+  /** Create creates a channel owned by the caller. Any user can call it. */
   'Channels.Create': [CreateChannelRequest, CreateChannelResponse];
-  /** Change changes the settings that only channels have. The caller needs the right CHANGE_SETTINGS. */
+  /** Change updates channel-specific settings. It requires the CHANGE_SETTINGS right. */
   'Channels.Change': [ChangeChannelRequest, ChangeChannelResponse];
   /**
-   * View records that the caller has seen the posts up to a seq on their screen. It does not count if their
-   * read receipts are off, if they are discreet here, or if they have blocked the person who added them.
+   * View marks a channel's posts up to `seq` as viewed by the caller, who must be a subscriber. Views are
+   * not counted if the caller has turned off read receipts, globally or for this channel, or has blocked
+   * the user who added them.
    */
   'Channels.View': [ViewRequest, ViewResponse];
-  /** Views returns the number of people who have viewed each post. For tribes and pages see Posts.View. */
+  /**
+   * Views returns the view counts of up to 100 channel posts. The caller must be a subscriber. For tribes
+   * and pages, see Posts.View.
+   */
   'Channels.Views': [ViewsRequest, ViewsResponse];
-  /** Open returns the id of the thread under a post, and creates the thread if it does not exist. */
+  /**
+   * Open returns the ID of a post's thread, creating the thread if necessary. It is idempotent. It fails
+   * with `post_not_found` if the caller cannot read the post.
+   */
   'Comments.Open': [OpenThreadRequest, OpenThreadResponse];
-  /** List returns a page of the comments on a post, or of the replies to one of them. */
+  /**
+   * List returns a page of a post's top-level comments, or of the replies to one comment. It fails with
+   * `post_not_found` if the caller cannot read the post.
+   */
   'Comments.List': [ListCommentsRequest, ListCommentsResponse];
-  /** Give records that the caller agrees to a purpose. */
+  /**
+   * Give records the caller's consent to a purpose. It is idempotent. It fails with `consent_text_changed`
+   * if `version` is outdated, and with `guardian_approval_required` if the caller needs a guardian's
+   * approval for the purpose.
+   */
   'Consents.Give': [GiveConsentRequest, GiveConsentResponse];
-  /** Withdraw takes a consent back. The data that was stored for its purpose is deleted. */
+  /** Withdraw withdraws the caller's consent to a purpose, and deletes the data stored for that purpose. */
   'Consents.Withdraw': [WithdrawConsentRequest, WithdrawConsentResponse];
-  /** List returns all purposes of this server, also those to which the caller never agreed. */
+  /** List returns every purpose that this server offers, and whether the caller has consented to it. */
   'Consents.List': [ListConsentsRequest, ListConsentsResponse];
-  /** History returns each time that the caller has given or withdrawn a consent, latest first. */
+  /** History returns a page of the caller's consents and withdrawals for one purpose, newest first. */
   'Consents.History': [ConsentHistoryRequest, ConsentHistoryResponse];
-  /** Save adds a person to the caller's contacts, or gives them another name. */
+  /**
+   * Save adds a user to the caller's contacts, or renames an existing contact. It fails with
+   * `too_many_contacts` if the caller has reached `max_contacts`.
+   */
   'Contacts.Save': [SaveContactRequest, SaveContactResponse];
-  /** Remove removes a person from the caller's contacts. */
+  /** Remove removes a user from the caller's contacts. It does nothing if the user is not a contact. */
   'Contacts.Remove': [RemoveContactRequest, RemoveContactResponse];
   /** List returns a page of the caller's contacts. */
   'Contacts.List': [ListContactsRequest, ListContactsResponse];
   /**
-   * Import finds out which of the people in a phone's address book are here. It needs the
-   * caller's consent to the purpose "contacts" (Consents.Give).
+   * Import uploads entries from a phone's address book, and adds the matching users to the caller's
+   * contacts. It fails with `contacts_consent_required` unless the caller has consented to the purpose
+   * "contacts" (see Consents.Give).
    *
-   * The reply never says who was found. Their names appear in List, and ContactChanged tells the
-   * devices of it, usually within a second. A number is found if its owner allows it
-   * (FIND_BY_NUMBER in Privacy.Set); whoever does not cannot be told from a number that is not
-   * here. The server goes on looking for the others, so they appear some hours after they have
-   * signed up. It stores a keyed hash of each number, and never the number itself.
+   * Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
+   * A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
+   * indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
+   * later appear after several hours. It stores only a keyed hash of each number.
    *
-   * Importing a number again only changes its name. Send the address book in parts of 200
-   * contacts, because a request may have 64 KiB.
+   * Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
+   * KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
+   * with `too_many_contact_lookups`.
    */
   'Contacts.Import': [ImportContactsRequest, ImportContactsResponse];
   /**
-   * Forget deletes everything that was imported, and the contacts that were found with it, except
-   * those that the caller has saved under another name. Withdrawing the consent does the same.
+   * Forget deletes the caller's imported address book and the contacts that were added from it. Contacts
+   * that the caller has since renamed with Save are kept. Withdrawing the "contacts" consent has the same
+   * effect.
    */
   'Contacts.Forget': [ForgetContactsRequest, ForgetContactsResponse];
   /** List returns the devices on which the caller is signed in. */
   'Devices.List': [ListDevicesRequest, ListDevicesResponse];
   /**
-   * SignOut closes the connections of one device, or of all devices except the calling one,
-   * and makes their tokens invalid. A device can sign in again with a newer token.
+   * SignOut signs out one of the caller's devices, or all except the current one. It closes their
+   * connections and invalidates their tokens; a device can sign in again with a newer token. It fails with
+   * `device_not_found` if the device is not signed in.
    */
   'Devices.SignOut': [SignOutDeviceRequest, SignOutDeviceResponse];
   /**
-   * Requirements returns what the caller has to do before they can use the server.
+   * Requirements returns the steps that the caller must complete before they can use the server.
    *
-   * While there is any, connections of all their devices are closed with code 4503, and over
-   * HTTP all methods except a few are refused with the code `restricted`. So an app that sees
-   * one of these calls this method over HTTP (POST /v1/Devices.Requirements), shows what is
-   * required, calls the method that the requirement names, also over HTTP, and connects again.
+   * While a requirement is unmet, the user's connections are closed with code 4503, and most HTTP calls
+   * fail with the code `restricted`. When that happens, call POST /v1/Devices.Requirements, show each
+   * requirement to the user, call the corresponding method over HTTP, and reconnect.
    */
   'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
   /** Set gives a mark to a person, or removes it. Only the operator can do this, with `kith mark`. */
@@ -376,27 +495,32 @@ export interface Methods {
   /** Close ends a calendar. */
   'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
   /**
-   * Find returns what has all that the request names, roughly the largest first; with the kind MEETUP, the earliest first. A request
-   * that names nothing gets all but pages. Minors find only tribes and channels, and not by area.
+   * Find returns the items that match all filters in the request, roughly ordered from most to fewest
+   * members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
+   * everything except pages.
+   *
+   * Minors can search only for tribes and channels, and cannot filter by district
+   * (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
    */
   'Discovery.Find': [DiscoverRequest, DiscoverResponse];
   /**
-   * Recommend returns tribes that the caller is not in, their public posts, and meetups, each with its reason. It is for
-   * adults who have agreed to the purpose "recommendations". It goes by the tags and areas of the caller's tribes and by
-   * their interests, and never by their chats or by what they have looked at.
+   * Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and
+   * gives a reason for each. The caller must be an adult who has consented to the purpose
+   * "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
+   * caller's tribes, never on chats or browsing history.
    */
   'Discovery.Recommend': [RecommendRequest, RecommendResponse];
   /**
-   * Dismiss says that something is not to be recommended again. For a tribe that includes its posts and meetups. The
-   * latest 500 are kept, until the consent is withdrawn.
+   * Dismiss stops an item from being recommended to the caller again. Dismissing a tribe also dismisses
+   * its posts and meetups. The 500 most recent dismissals are kept until the caller withdraws consent.
    */
   'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
   /**
-   * SetPage replaces the tags and the district by which the caller's page is found. It needs the consent "listed_page", and
-   * they are deleted when that ends.
+   * SetPage sets the tags and district under which the caller's page is listed. It requires consent to the
+   * purpose "listed_page". Withdrawing that consent deletes both values.
    */
   'Discovery.SetPage': [SetListedPageRequest, SetListedPageResponse];
-  /** GetPage returns them. */
+  /** GetPage returns the tags and district under which the caller's page is listed. */
   'Discovery.GetPage': [GetListedPageRequest, GetListedPageResponse];
   /**
    * Report says the words that the caller's phone has kept in one part of a day. The reply is the same whether
@@ -416,8 +540,8 @@ export interface Methods {
   /** Forget takes an encounter from the lists of both. */
   'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
   /**
-   * List returns the posts that the caller may read, the latest first, without those of places that they have muted or hidden.
-   * New posts do not move the later pages.
+   * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
+   * has muted or hidden. New posts do not shift later pages.
    */
   'Feed.List': [ListFeedRequest, ListFeedResponse];
   /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
@@ -1376,123 +1500,124 @@ export type Event<T extends keyof Events = keyof Events> = {
   [K in T]: { type: K; body: Events[K] } & (K extends Signal ? Pushed : K extends 'Hole' ? Gap : Stored);
 }[T];
 
-/** A Role is the rank of a member. What they may do also depends on custom roles and restrictions: see Right. */
+/**
+ * A Role is a member's rank. The member's permissions also depend on custom roles and restrictions; see
+ * Right.
+ */
 export type Role =
   | 'ROLE_UNSPECIFIED'
   | 'MEMBER'
   | 'ADMIN'
   | 'OWNER';
 
-/**
- * A Side is how one of the two people takes part in a direct conversation. The other person
- * cannot see it.
- */
+/** A Side is one user's state in a direct conversation. It is hidden from the other user. */
 export type Side =
-  /** Open: they read and write. Also in groups and channels. */
+  /** Open: the user can read and send messages. Also used for groups and channels. */
   | 'SIDE_UNSPECIFIED'
   /**
-   * The other person, who may only send a request, has written to them. They read everything,
-   * and the other person learns nothing until they accept or write.
+   * The user has received a message request. They can read the messages, but the sender sees none of their
+   * activity until they accept or reply.
    */
   | 'ASKED'
-  /** Nothing that is sent reaches them. They can still read what was sent before. */
+  /** The user receives no new messages, but can still read earlier ones. */
   | 'CLOSED';
 
 /** JoinRule determines who may become a member. */
 export type JoinRule =
   | 'JOIN_RULE_UNSPECIFIED'
-  /** Only people who are invited by a member with the permission `invite`. */
+  /** Users must be invited by a member who has the `invite` permission. */
   | 'INVITED'
-  /** Also anybody who knows the id of the conversation. */
+  /** Anyone who knows the conversation's ID can join. */
   | 'OPEN'
-  /** Also anybody who knows the id, asks, and is approved. */
+  /** Users can be invited, or can send a join request if they know the conversation's ID. */
   | 'BY_REQUEST';
 
 export type RightKind =
   | 'KIND_UNSPECIFIED'
-  /** Messages, or posts. The next six are of no use without it, except in comments. */
+  /** Send messages or posts. The SEND_* rights also require this one, except in comments. */
   | 'SEND'
-  /** Also stickers. */
+  /** Includes stickers. */
   | 'SEND_IMAGES'
   | 'SEND_VIDEOS'
   | 'SEND_VOICE'
   | 'SEND_FILES'
   | 'SEND_POLLS'
   | 'SEND_LINKS'
-  /** Whoever is denied it cannot vote either. */
+  /** Denying this right also prevents voting in polls. */
   | 'REACT'
-  /** On posts. */
+  /** Comment on posts. */
   | 'COMMENT'
   | 'INVITE'
   | 'PIN'
-  /** The name and the announcement. */
+  /** Change the name and the announcement. */
   | 'CHANGE_INFO'
-  /**
-   * Admins have the following rights by their rank.
-   * Decide about requests to join.
-   */
+  /** Approve or decline join requests. The admin rank grants the rights from APPROVE to MANAGE_ROLES. */
   | 'APPROVE'
-  /** Of others. In a tribe: also posts and comments, and handle reports. */
+  /** Delete other members' messages. In a tribe, also delete posts and comments, and handle reports. */
   | 'DELETE_MESSAGES'
   | 'RESTRICT'
   | 'BAN'
   | 'SEE_LOG'
   | 'CHANGE_SETTINGS'
   | 'MANAGE_ROLES'
-  /**
-   * Every member has the following rights, unless they are withheld.
-   * Announce meetups. It is of no use without SEND.
-   */
+  /** Create meetups, which also requires SEND. Members have this right unless it is withheld. */
   | 'ORGANISE'
-  /** It is of no use without SEND_IMAGES or SEND_VIDEOS. */
+  /**
+   * Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
+   * unless it is withheld.
+   */
   | 'ADD_TO_ALBUMS';
 
-/** A CustomRole gives rights to the members who have it, or takes them away. */
+/** A CustomRole grants or denies rights to the members it is assigned to. */
 export interface CustomRole {
-  /** From 1, never reused. */
+  /** Starts at 1 and is never reused. */
   id?: number;
   name?: string;
   allows?: RightKind[];
   denies?: RightKind[];
-  /** Somebody has had it. From then on it cannot get its first right from APPROVE to MANAGE_ROLES. */
+  /**
+   * Whether the role has ever been assigned. Once assigned, a role without moderator rights (APPROVE to
+   * MANAGE_ROLES) cannot gain any.
+   */
   given?: boolean;
 }
 
-/** A Restriction takes rights from one member. It stays if they leave and come back. */
+/** A Restriction denies rights to one member. It still applies if the member leaves and rejoins. */
 export interface Restriction {
   denies?: RightKind[];
-  /** Unix milliseconds; 0: until it is lifted. */
+  /** The expiration time in Unix milliseconds. Zero means never. */
   until?: number;
 }
 
-/** MemberRights says what a member may do now. */
+/** MemberRights lists a member's effective rights. */
 export interface MemberRights {
   rights?: RightKind[];
-  /** Set while a moderator has restricted them. */
+  /** Set while the member is restricted by a moderator. */
   restriction?: Restriction;
 }
 
 export type AdmissionHow =
-  /** They have founded the conversation, or it has no admins. */
+  /** The user created the conversation, or it has no admins. */
   | 'HOW_UNSPECIFIED'
-  /** By a member, without being asked. */
+  /** A member added the user directly. */
   | 'ADDED'
-  /** Anybody could join. */
+  /** The user joined while the conversation was open to anyone. */
   | 'OPEN'
   | 'INVITATION'
   | 'LINK'
-  /** They have asked to join. */
+  /** The user's join request was approved. */
   | 'APPROVED';
 
 /**
- * AccessChanged says that the receiver may have lost the right to read a conversation, or something under it, without an
- * event that ends its log. The server checks their subscriptions again, and ends those that are over.
+ * AccessChanged signals that the recipient may have lost access to a conversation, or to one nested in it,
+ * without a final event in its log. The server rechecks the recipient's subscriptions and closes any that
+ * are no longer allowed.
  */
 export type AccessChanged = Record<string, never>;
 
 /**
- * BecameLarge is the last event that all members get without a subscription: the conversation has so
- * many of them now that its events are only sent to subscribers.
+ * BecameLarge is sent to all members when the conversation grows into a large conversation. Later events
+ * are sent only to clients that subscribe to it.
  */
 export type BecameLarge = Record<string, never>;
 
@@ -1501,41 +1626,42 @@ export type ConversationType =
   | 'DIRECT'
   | 'GROUP'
   | 'CHANNEL'
-  /** Of a person: only they write, and others follow them. */
+  /** A user's page, where the owner posts and other users follow. */
   | 'PAGE'
-  /** Its messages are posts. */
+  /** A community whose messages are posts. */
   | 'TRIBE'
   /** The comments on a post. */
   | 'THREAD'
-  /** Its messages are signals. */
+  /** A live chat whose messages are not stored. */
   | 'ROOM';
 
-/** Visibility says what people who are not members see of a tribe. */
+/** Visibility controls what non-members can see of a tribe. */
 export type ConversationVisibility =
   | 'VISIBILITY_UNSPECIFIED'
-  /** Nothing, unless they have an invitation. */
+  /** Non-members see nothing unless they are invited. */
   | 'HIDDEN'
-  /** What the tribe is about, but no posts. */
+  /** Non-members see the tribe's profile, but no posts. */
   | 'LISTED'
-  /** Also the posts that their authors have made public. */
+  /** Non-members see the tribe's profile and its public posts. */
   | 'PUBLIC';
 
 /**
- * Permissions contains the lowest role that may perform each action. In a change,
- * ROLE_UNSPECIFIED leaves a permission as it is; in a new group, it means the default.
+ * Permissions sets the minimum rank for each action. ROLE_UNSPECIFIED keeps the current value in an
+ * update, and selects the default in a new group.
  */
 export interface Permissions {
-  /** Default MEMBER. */
+  /** Who can send messages. Defaults to MEMBER. */
   send?: Role;
-  /** Default MEMBER. */
+  /** Who can invite users. Defaults to MEMBER. */
   invite?: Role;
-  /** Name and announcement. Default ADMIN. */
+  /** Who can change the name and the announcement. Defaults to ADMIN. */
   change_info?: Role;
-  /** Pin messages. Default ADMIN; in a direct conversation, both people may pin. */
+  /** Who can pin messages. Defaults to ADMIN. In a direct conversation, both users can pin. */
   pin?: Role;
   /**
-   * Rights from SEND_IMAGES to COMMENT, and from ORGANISE on, that members have only through a custom role. Admins keep them.
-   * In a change, an empty list leaves them as they are.
+   * Rights that ordinary members lack unless a custom role grants them. Admins are not affected. Valid
+   * values are SEND_IMAGES through COMMENT, ORGANISE and ADD_TO_ALBUMS. In an update, an empty list keeps
+   * the current value.
    */
   withheld?: RightKind[];
 }
@@ -1557,6 +1683,23 @@ export type Unreadable = Record<string, never>;
  * Ask for the event: Posts.Get and Messages.History return it if it is for you.
  */
 export type Stub = Record<string, never>;
+
+/** Param is a named value in the error's message. */
+export interface ErrorInfoParam {
+  name?: string;
+  value?: string;
+}
+
+/** ErrorInfo describes an error inside a successful response, such as why an action is unavailable. */
+export interface ErrorInfo {
+  /** The general class of the error, such as "denied". */
+  code?: string;
+  /** Identifies the error, such as "too_many_pins". */
+  reason?: string;
+  /** An English message, which may change between versions. */
+  detail?: string;
+  params?: ErrorInfoParam[];
+}
 
 export interface SendRequest {
   conversation_id: number;
@@ -2010,103 +2153,114 @@ export interface MessagesExpired {
 
 export type AdminLogEntryWhat =
   | 'WHAT_UNSPECIFIED'
-  /** how. Not in a channel, like LEFT: its subscribers stay anonymous. */
+  /** Sets `how`. Channels log neither JOINED nor LEFT, so that subscribers stay anonymous. */
   | 'JOINED'
   | 'LEFT'
-  /** Without a ban. */
+  /** The member was removed but not banned. */
   | 'REMOVED'
-  /** until */
+  /** Sets `until`. */
   | 'BANNED'
   | 'UNBANNED'
-  /** denies, until. Without denies, the restriction was lifted. */
+  /** Sets `denies` and `until`. If `denies` is empty, the restriction was lifted. */
   | 'RESTRICTED'
-  /** role */
+  /** Sets `role`. */
   | 'RANK_CHANGED'
-  /** name, allows, denies */
+  /** Sets `name`, `allows` and `denies`. */
   | 'ROLE_CREATED'
-  /** name, allows, denies: as it is now. */
+  /** Sets `name`, `allows` and `denies` to the new values. */
   | 'ROLE_CHANGED'
-  /** name, allows, denies */
+  /** Sets `name`, `allows` and `denies`. */
   | 'ROLE_DELETED'
-  /** name */
+  /** `name` is the name of the custom role. */
   | 'ROLE_GIVEN'
-  /** name */
+  /** `name` is the name of the custom role. */
   | 'ROLE_TAKEN'
-  /** name */
+  /** `name` is the member's new title. */
   | 'TITLE_SET'
-  /** name, from, to */
+  /** `name` is the setting; `from` and `to` are its old and new values. */
   | 'SETTING_CHANGED'
-  /** name, until */
+  /** Sets `name` and `until`. */
   | 'LINK_CREATED'
-  /** name */
+  /** `name` is the name of the invite link. */
   | 'LINK_REVOKED'
   | 'REQUEST_DECLINED'
-  /** seq */
+  /** Sets `seq`. */
   | 'PINNED'
-  /** seq; 0: all. */
+  /** Sets `seq`, which is 0 if all messages were unpinned. */
   | 'UNPINNED'
-  /** seq, before, after */
+  /** Sets `seq`, `before` and `after`. */
   | 'EDITED'
-  /** seq, before */
+  /** Sets `seq` and `before`. */
   | 'DELETED'
-  /** All messages of the person. Their texts are not kept. */
+  /** All of the user's messages were deleted. Their content is not logged. */
   | 'ALL_DELETED'
-  /** name: what was decided. */
+  /** `name` is the decision. */
   | 'REPORT_DECIDED'
-  /** Of the person. seq: its post. Its text is not kept. */
+  /** `user_id` is the comment's author and `seq` is its post. The text is not logged. */
   | 'COMMENT_DELETED'
-  /** seq: of the album. */
+  /** `seq` identifies the album. */
   | 'ALBUM_ITEM_REMOVED';
 
-/** An AdminLogEntry is an entry of the admin log. */
+/** An AdminLogEntry records one action. The value of `what` determines which other fields are set. */
 export interface AdminLogEntry {
   what?: AdminLogEntryWhat;
   /** Unix milliseconds. */
   at?: number;
-  /** User id of whoever did it. Empty: the server, the app, or somebody who was erased. */
+  /** The user who acted. Empty for the server, the app's backend or an erased user. */
   by?: string;
-  /** To whom it was done. For a message: its author, if it shows one. */
+  /** The affected user. For a message, this is its author, unless it is unsigned. */
   user_id?: string;
   name?: string;
   from?: string;
   to?: string;
   allows?: RightKind[];
   denies?: RightKind[];
-  /** Unix milliseconds; 0: for ever. */
+  /** The expiration time in Unix milliseconds. Zero means never. */
   until?: number;
   role?: Role;
   how?: AdmissionHow;
-  /** Of the message. */
+  /** The seq of the affected message. */
   seq?: number;
-  /** Absent if the original is not kept: see originals_kept_ms in GetGroupResponse. Its files cannot be fetched. */
+  /**
+   * The message's original content, if it is retained (see `originals_kept_ms` in GetGroupResponse). Its
+   * files cannot be downloaded.
+   */
   before?: Content;
   after?: Content;
 }
 
-/** A Quote says where a message is, and has its beginning. Messages.History with `around` returns the whole. */
+/**
+ * A Quote is a reference to a message, with an excerpt. To get the full message, call Messages.History
+ * with `around`.
+ */
 export interface Quote {
   conversation_id?: number;
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** User id of the author; empty: it shows none. */
+  /** The author's user ID. Empty if the message shows no author. */
   by?: string;
-  /** Up to 240 characters in one line, with "…" if it is cut. */
+  /** A single line of up to 240 characters, ending in "…" if truncated. */
   text?: string;
-  /** The name of its field in Content: "text", "image", "voice", … */
+  /** The name of the Content field that is set, such as "text", "image" or "voice". */
   type?: string;
-  /** These are not the author's own words. */
+  /** Whether the message was forwarded. */
   forwarded?: boolean;
-  /** A model has written them. */
+  /** Whether a language model wrote the message. */
   generated?: boolean;
-  /** Only for a comment, whose conversation is a thread: the id of the tribe or the page, and the seq of the post. */
+  /** For a comment, the ID of the tribe or page that contains the post. */
   parent_id?: number;
+  /** For a comment, the seq of the post. */
   post?: number;
 }
 
 export interface PairAccessoryRequest {
-  /** 16 to 64 bytes: a hash of its certificate or serial number. A radio address is too short, on purpose. */
+  /**
+   * A hash of the accessory's certificate or serial number, 16 to 64 bytes long. The minimum length rules
+   * out raw Bluetooth addresses, which could be used for tracking.
+   */
   fingerprint?: string;
+  /** The display name: a single line of 1 to 40 characters. */
   name?: string;
 }
 
@@ -2132,16 +2286,19 @@ export type UnpairAccessoryResponse = Record<string, never>;
 export type ListAccessoriesRequest = Record<string, never>;
 
 export interface ListAccessoriesResponse {
-  /** The oldest first. */
+  /** Oldest first. */
   accessories?: Accessory[];
-  /** The newest first. */
+  /** Newest first. */
   log?: AccessoryEntry[];
 }
 
-/** AccessoriesChanged says that Accessories.List has another answer. */
+/**
+ * AccessoriesChanged is sent to the user's devices when an accessory is paired, renamed or unpaired. Call
+ * Accessories.List to get the new state.
+ */
 export type AccessoriesChanged = Record<string, never>;
 
-/** An Accessory is paired with a phone of the user. */
+/** An Accessory is Bluetooth hardware that is paired with the user's phone. */
 export interface Accessory {
   id?: number;
   fingerprint?: string;
@@ -2156,10 +2313,10 @@ export type AccessoryEntryWhat =
   | 'RENAMED'
   | 'UNPAIRED';
 
-/** An AccessoryEntry says what was done with an accessory. */
+/** An AccessoryEntry records one change to an accessory. */
 export interface AccessoryEntry {
   what?: AccessoryEntryWhat;
-  /** That it had afterwards. */
+  /** The accessory's name after the change. */
   name?: string;
   /** Unix milliseconds. */
   at?: number;
@@ -2176,19 +2333,22 @@ export interface ExportResponse {
 export type GetExportRequest = Record<string, never>;
 
 export interface GetExportResponse {
-  /** Absent: there is no copy to wait for or to download. */
+  /** Absent if no export is pending or available. */
   times?: ExportTimes;
-  /** When the caller can ask for the next copy, in Unix milliseconds; 0: now. */
+  /** When the next export can be requested, in Unix milliseconds. Zero means now. */
   next_allowed_at?: number;
-  /** When the operator of the server last took a copy, in Unix milliseconds; 0: not lately. */
+  /**
+   * When the server's operator last exported the caller's data, in Unix milliseconds. Zero if there was no
+   * recent export.
+   */
   operator_at?: number;
 }
 
-/** ExportTimes say when a copy can be downloaded, in Unix milliseconds. */
+/** ExportTimes is the period in which an export can be downloaded, in Unix milliseconds. */
 export interface ExportTimes {
   from?: number;
   until?: number;
-  /** The device that has asked for it. */
+  /** The device that requested the export. */
   device_id?: string;
 }
 
@@ -2199,42 +2359,42 @@ export interface StopExportRequest {
 export type StopExportResponse = Record<string, never>;
 
 /**
- * ExportRequested says that one of the user's devices has asked for a copy of their data. Show it on all
- * others, with a way to call StopExport and to sign out that device.
+ * ExportRequested is sent to a user's devices when one of them requests a data export. The other devices
+ * should show an alert that offers to cancel the export (StopExport) and sign out the requesting device.
  */
 export interface ExportRequested {
   times?: ExportTimes;
 }
 
-/** ExportStopped is sent when one of the user's devices has stopped the copy of their data. */
+/** ExportStopped is sent to a user's devices when their data export is canceled. */
 export interface ExportStopped {
-  /** The device that has stopped it. */
+  /** The device that canceled the export. */
   device_id?: string;
 }
 
-/** ExportDownloaded says that somebody downloads a copy. */
+/** ExportDownloaded is sent to a user's devices when a download of their data export starts. */
 export interface ExportDownloaded {
-  /** Empty: the operator of the server. */
+  /** The downloading device. Empty if the operator is downloading. */
   device_id?: string;
 }
 
 export interface DeleteAccountRequest {
   request_id?: string;
-  /** The caller's own, as a confirmation. */
+  /** Must be the caller's own user ID, to confirm the deletion. */
   user_id?: string;
 }
 
 export interface DeleteAccountResponse {
-  /** Until then CancelDelete takes it back, in Unix milliseconds; 0: it has happened. */
+  /** When the account will be erased, in Unix milliseconds. Zero if erased immediately. */
   erased_at?: number;
 }
 
 export type DeletionPolicyRequest = Record<string, never>;
 
 export interface DeletionPolicyResponse {
-  /** It also deletes the caller's messages, for everybody. Otherwise these stay without a name. */
+  /** True if the caller's messages are deleted for everyone; false if they are anonymized. */
   messages?: boolean;
-  /** How long CancelDelete can take it back. */
+  /** The grace period in which CancelDelete can restore the account. */
   seconds?: number;
 }
 
@@ -2249,36 +2409,33 @@ export type GetAccountRequest = Record<string, never>;
 export interface GetAccountResponse {
   /** Unix milliseconds. */
   created_at?: number;
-  /** The account is deleted after so many days without use; 0: it is not. */
+  /** The number of inactive days after which the account is deleted. Zero means never. */
   idle_days?: number;
-  /** The same for people who have chosen nothing. */
+  /** The server's default for `idle_days`. */
   default_idle_days?: number;
 }
 
 export interface SetIdleDaysRequest {
   request_id?: string;
-  /** From 30 to 730; 0: the server's setting. */
+  /** From 30 to 730, or zero for the server's default. */
   days?: number;
 }
 
 export type SetIdleDaysResponse = Record<string, never>;
 
 /**
- * AccountErased is the last event of a user, whether they or the operator have deleted the account, or it
- * was not used for too long. The server signs out all of their devices.
+ * AccountErased is sent when an account is deleted by its owner, by the operator or for inactivity. It is
+ * the user's last event, and all their devices are signed out.
  */
 export type AccountErased = Record<string, never>;
 
-/**
- * AccountIdle says that the account was not used for a long time, and will be deleted unless its
- * owner connects.
- */
+/** AccountIdle warns a user that their inactive account will be deleted in 14 days unless they connect. */
 export interface AccountIdle {
-  /** Unix milliseconds. */
+  /** When the account will be deleted, in Unix milliseconds. */
   erased_at?: number;
 }
 
-/** An AgeBand is all that the server knows about a person's age. */
+/** An AgeBand is an age range. The server stores it instead of the birth date. */
 export type AgeBand =
   | 'AGE_UNKNOWN'
   | 'UNDER_14'
@@ -2288,18 +2445,21 @@ export type AgeBand =
 
 export interface DeclareAgeRequest {
   request_id?: string;
-  /** "2010-05-31" */
+  /** In the form YYYY-MM-DD. */
   birth_date?: string;
-  /** Where the person lives, as in ISO 3166: "DE". It is needed if Get says so, and is not stored. */
+  /**
+   * The ISO 3166 code of the user's country of residence, such as "DE". Required if Get returns
+   * `country_asked`. It is not stored.
+   */
   country?: string;
 }
 
 export interface DeclareAgeResponse {
-  /** AGE_UNKNOWN: the person is too young for this server. */
+  /** AGE_UNKNOWN if the user is too young for this server. */
   band?: AgeBand;
   /**
-   * They are too young, and no other date is accepted from them or on this device before this
-   * time. Unix milliseconds; 0: they are old enough.
+   * If the user is too young, the end of their lockout in Unix milliseconds; otherwise zero. Until then,
+   * no other birth date is accepted from this user or device.
    */
   refused_until?: number;
 }
@@ -2307,23 +2467,26 @@ export interface DeclareAgeResponse {
 export type GetAgeRequest = Record<string, never>;
 
 export interface GetAgeResponse {
-  /** The tenant asks for the age. If not, Declare is refused. */
+  /** True if the tenant asks for ages. Otherwise Declare fails. */
   asked?: boolean;
   band?: AgeBand;
   /** As in DeclareAgeResponse. */
   refused_until?: number;
-  /** Declare needs a country. */
+  /** True if Declare requires a country. */
   country_asked?: boolean;
-  /** The account is frozen until its age is checked, or until this time, in Unix milliseconds; 0: it is not. */
+  /**
+   * If the account is frozen pending an age review, the time at which it unfreezes automatically, in Unix
+   * milliseconds; otherwise zero.
+   */
   frozen_until?: number;
-  /** Minors need a guardian here. */
+  /** True if the tenant requires guardians for users below a certain age. */
   guardians?: boolean;
 }
 
 export interface ReportAgeRequest {
   request_id?: string;
   user_id?: string;
-  /** How the caller knows. Only who runs the server reads it. */
+  /** Why the caller believes the user is underage. Visible only to the operator. */
   reason?: string;
 }
 
@@ -2337,7 +2500,7 @@ export interface ListAgeReportedRequest {
 }
 
 export interface ListAgeReportedResponse {
-  /** In the order of their user numbers. */
+  /** Sorted by user number. */
   people?: AgeCaseItem[];
   /** Empty: this is the last page. */
   cursor?: string;
@@ -2348,23 +2511,23 @@ export interface AgeReportsRequest {
 }
 
 export interface AgeReportsResponseReport {
-  /** Who has made it. */
+  /** The reporter. */
   user_id?: string;
   /** Unix milliseconds. */
   at?: number;
   reason?: string;
-  /** They are a friend, a contact or the guardian of the person. */
+  /** True if the reporter is the user's friend, contact or guardian. */
   close?: boolean;
 }
 
 export interface AgeReportsResponse {
   band?: AgeBand;
-  /** Correct or Dismiss was called for the person before. */
+  /** True if the user's age was already reviewed with Correct or Dismiss. */
   checked?: boolean;
   /** As in GetAgeResponse. */
   frozen_until?: number;
   reports?: AgeReportsResponseReport[];
-  /** They wait for a decision. Those who have reported them may have been erased. */
+  /** True if a review is pending, even if all reporters have since been erased. */
   pending?: boolean;
 }
 
@@ -2373,14 +2536,17 @@ export interface CorrectAgeRequest {
   user_id: string;
   /** As in DeclareAgeRequest. */
   birth_date?: string;
-  /** As in DeclareAgeRequest; empty: only min_age counts. */
+  /** As in DeclareAgeRequest. If empty, only `min_age` applies. */
   country?: string;
-  /** Confirms that the person is too young, and is to be erased. A date that says otherwise is refused. */
+  /**
+   * Confirms that the underage user's account should be erased. If the user is old enough, the call fails
+   * with `user_not_underage`.
+   */
   erase?: boolean;
 }
 
 export interface CorrectAgeResponse {
-  /** AGE_UNKNOWN: the person is too young, and is being erased. */
+  /** AGE_UNKNOWN if the user is too young and is being erased. */
   band?: AgeBand;
 }
 
@@ -2392,47 +2558,54 @@ export interface DismissAgeReportsRequest {
 export type DismissAgeReportsResponse = Record<string, never>;
 
 /**
- * AgeChanged says that the server knows another age band of the user: they, or their app, have
- * said it, or they have grown older. It also comes if an adult turns out to have posed as a minor earlier.
+ * AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
+ * get older. It is also sent when an adult is found to have posed as a minor.
  */
 export interface AgeChanged {
   band?: AgeBand;
-  /** A stricter rule applies than was known. What the right age would have prevented ends. */
+  /** True if stricter rules now apply, so relationships that violate them are ended. */
   rechecked?: boolean;
 }
 
-/** An AgeCaseItem is somebody who may be too young. */
+/** An AgeCaseItem is an entry in the tenant's queue of users who were reported as underage. */
 export interface AgeCaseItem {
   user_id?: string;
-  /** Of the first report, in Unix milliseconds. */
+  /** The time of the first report, in Unix milliseconds. */
   since?: number;
   reports?: number;
   frozen?: boolean;
 }
 
-/** An AlbumView is an album as one reader sees it. */
+/** An AlbumView is an album as the caller sees it. */
 export interface AlbumView {
-  /** Of its post. */
+  /** The seq of the album's post. */
   seq?: number;
   title?: string;
-  /** User id of its maker; empty: they were erased. */
+  /** The creator's user ID. Empty if their account was erased. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
-  /** Other members may add to it. */
+  /** Whether other members can add items. */
   shared?: boolean;
-  /** Seq of the post that it belongs to, if the caller may read that. */
+  /** The seq of the related post. Zero if there is none or the caller cannot read it. */
   about?: number;
-  /** Their number: without those that a removal request hides, but with others that the caller may not see. */
+  /**
+   * The number of items, excluding items hidden by a removal request. It can include items that the caller
+   * cannot see for other reasons, such as a block.
+   */
   items?: number;
-  /** Up to six items: the cover, then the latest ones. */
+  /** Up to 6 items: the cover, then the newest items. */
   preview?: AlbumItemView[];
+  /** Whether the caller can add items. */
   may_add?: boolean;
-  /** The number of items about which the caller can answer a removal request. */
+  /** The number of items with a removal request that the caller can decide. */
   pending_removal?: number;
-  /** Of the caller. */
+  /** The caller's removal requests in this album. */
   removal_requests?: OwnRemovalRequest[];
-  /** It is on the open web whenever its tribe is. Tell those who add to it. */
+  /**
+   * Whether the album appears on the tribe's public web pages when those are enabled. Clients should warn
+   * users about this before they add items.
+   */
   on_web?: boolean;
 }
 
@@ -2441,24 +2614,27 @@ export interface AlbumItemView {
   id?: number;
   item?: AlbumItem;
   caption?: string;
-  /** User id of whoever has added it. */
+  /** The uploader's user ID. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
   may_remove?: boolean;
-  /** Only for those who can answer a removal request: when it lapses, in Unix milliseconds; 0: there is none. */
+  /**
+   * When the pending removal request expires, in Unix milliseconds. Zero if there is no request or the
+   * caller cannot decide it.
+   */
   removal_deadline?: number;
-  /** From all others, and it is removed at that time. */
+  /** Whether the request hides the item. A hidden item is removed at the deadline. */
   hidden?: boolean;
 }
 
-/** An OwnRemovalRequest says what has become of a removal request of the caller. */
+/** An OwnRemovalRequest is the status of a removal request that the caller made. */
 export interface OwnRemovalRequest {
   item_id?: number;
   state?: RemovalRequestState;
   /** Unix milliseconds. */
   at?: number;
-  /** While it waits. */
+  /** Whether the item is hidden while the request is pending. */
   hidden?: boolean;
 }
 
@@ -2467,16 +2643,16 @@ export interface CreateAlbumRequest {
   request_id?: string;
   /** Up to 100 characters. */
   title?: string;
-  /** As in SendRequest. */
+  /** Who can see the album. See SendRequest.readers. */
   readers?: Readers;
-  /** All members who read it may add to it. Only in a tribe. */
+  /** Lets every member who can read the album add items. Available only in tribes. */
   shared?: boolean;
-  /** Seq of the post that it belongs to, such as a meetup; 0: none. */
+  /** Optional. The seq of a related post, such as a meetup. */
   about?: number;
 }
 
 export interface CreateAlbumResponse {
-  /** Of its post. */
+  /** The seq of the album's post. */
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
@@ -2489,7 +2665,7 @@ export interface ChangeAlbumRequest {
   seq?: number;
   title?: string;
   shared?: boolean;
-  /** Id of an item; 0: the latest one. */
+  /** The ID of the cover item. Zero uses the newest item. */
   cover_id?: number;
 }
 
@@ -2501,11 +2677,14 @@ export interface ListAlbumsRequest {
   cursor?: string;
   /** 12 is the default and the maximum. */
   limit?: number;
-  /** Only the albums that belong to the post with this seq. */
+  /** If set, returns only albums related to the post with this seq. */
   about?: number;
 }
 
-/** ListAlbumsResponse may contain fewer albums than the limit, or none. Only an empty cursor means that there are no more. */
+/**
+ * ListAlbumsResponse is a page of albums. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
 export interface ListAlbumsResponse {
   albums?: AlbumView[];
   cursor?: string;
@@ -2527,11 +2706,14 @@ export interface AlbumItemsRequest {
   cursor?: string;
   /** 60 is the default and the maximum. */
   limit?: number;
-  /** Only those about which the caller can answer a removal request. */
+  /** Returns only items with a removal request that the caller can decide. */
   pending_removal?: boolean;
 }
 
-/** AlbumItemsResponse may contain fewer items than the limit, or none. Only an empty cursor means that there are no more. */
+/**
+ * AlbumItemsResponse is a page of items. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
 export interface AlbumItemsResponse {
   items?: AlbumItemView[];
   cursor?: string;
@@ -2541,7 +2723,7 @@ export interface AddToAlbumRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** From 1 to 10. Each may have a caption of up to 300 characters. */
+  /** 1 to 10 items, each with an optional caption of up to 300 characters. */
   items?: AlbumItem[];
 }
 
@@ -2588,32 +2770,32 @@ export interface DeclineRemovalRequest {
 
 export type DeclineRemovalResponse = Record<string, never>;
 
-/** AlbumChanged is sent when an album or its items have changed. Get it again. */
+/** AlbumChanged is sent when an album or its items change. Clients should refetch the album. */
 export interface AlbumChanged {
-  /** Seq of its post. */
+  /** The seq of the album's post. */
   seq?: number;
 }
 
 export type RemovalRequestState =
   | 'WAITING'
-  /** By a person. */
+  /** A user removed the item. */
   | 'REMOVED'
   | 'KEPT'
-  /** Nobody has answered, so the item was removed. */
+  /** The request expired while the item was hidden, so the item was removed. */
   | 'LAPSED'
-  /** Nobody has answered, and the item stays, because it was not hidden. */
+  /** The request expired while the item was visible, so the item was kept. */
   | 'UNANSWERED';
 
 export type ListAssistantsRequest = Record<string, never>;
 
 export interface ListAssistantsResponse {
   assistants?: AssistantItem[];
-  /** The caller has agreed to the purpose "assistants". */
+  /** Whether the caller has consented to the purpose "assistants". */
   agreed?: boolean;
-  /** For all assistants together. They come back one by one. */
+  /** The daily quota, shared by all assistants. It refills gradually. */
   questions_per_day?: number;
   questions_left?: number;
-  /** How long Usage has a question. */
+  /** How many days usage records are kept. */
   record_days?: number;
 }
 
@@ -2622,13 +2804,13 @@ export interface AssistantItem {
   name?: string;
   about?: string;
   model?: string;
-  /** Who runs the model. */
+  /** The organization that runs the model. */
   provider?: string;
   /** Link to the provider's privacy policy; may be empty. */
   privacy?: string;
-  /** The model runs on the server's own machine. */
+  /** Whether the model runs on the same machine as the server. */
   local?: boolean;
-  /** What it can be granted. */
+  /** The scopes that users can grant to this assistant. */
   scopes?: GrantScope[];
 }
 
@@ -2641,42 +2823,45 @@ export interface OpenAnswersResponse {
 }
 
 export interface OpenAnswerItem {
-  /** Its seq. */
+  /** The seq of the question. */
   question?: number;
-  /** User id, like `asker`. */
+  /** The assistant's user ID. */
   assistant?: string;
+  /** The asker's user ID. Empty if the caller cannot read the question. */
   asker?: string;
+  /** The current attempt, from 1 to 3. Zero if generation has not started. */
   attempt?: number;
-  /** Of the text so far, in UTF-16 units. */
+  /** The length of the text so far, in UTF-16 code units. */
   length?: number;
 }
 
 export interface AnswerTextRequest {
   conversation_id: number;
-  /** Of the question while the answer grows, and then of the answer. */
+  /** The question's seq while the answer is in progress, or the answer's seq afterward. */
   seq?: number;
-  /** From where, in UTF-16 units. */
+  /** Where to start reading, in UTF-16 code units. */
   offset?: number;
 }
 
 export interface AnswerTextResponse {
-  /** 0: the answer has ended. */
+  /** The current attempt, or zero if the answer has ended. */
   attempt?: number;
-  /** Where the text begins. That may be before the offset of the request. */
+  /** The offset of `text` in UTF-16 code units. It may be less than the requested offset. */
   offset?: number;
   text?: string;
-  /** Ask again from the end of this text. */
+  /** If true, call again with the offset at which `text` ends. */
   more?: boolean;
 }
 
 export interface AnswerReceiptRequest {
   conversation_id: number;
-  /** As in AnswerTextRequest. */
+  /** The question's seq while the answer is in progress, or the answer's seq afterward. */
   seq?: number;
 }
 
 export interface StopAnswerRequest {
   conversation_id: number;
+  /** The seq of the question. */
   question?: number;
 }
 
@@ -2684,92 +2869,101 @@ export interface StopAnswerResponse {
   seq?: number;
 }
 
-/** AnswerPending says that an assistant will answer a question. It comes again while the answer does not grow. */
+/**
+ * AnswerPending is sent to a conversation's members when an assistant is asked a question. It is repeated
+ * while the answer is stalled.
+ */
 export interface AnswerPending {
-  /** Its seq. */
+  /** The seq of the question. */
   question?: number;
-  /** User id. */
+  /** The assistant's user ID. */
   assistant?: string;
 }
 
 /**
- * AnswerChunk adds to the text of an answer. A higher attempt than before begins the text again, because the server or the
- * model has failed. If the offset is beyond the text that you have, a piece was lost: call Assistants.Text.
+ * AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
+ * increased, generation restarted after a failure, so discard the text received so far. If `offset` is
+ * past the end of your text, a chunk was lost; call Assistants.Text to fill the gap.
  */
 export interface AnswerChunk {
   question?: number;
   attempt?: number;
-  /** In UTF-16 units. */
+  /** The position of `text` in the answer, in UTF-16 code units. */
   offset?: number;
   text?: string;
 }
 
-/** AnswerEnded says that no more pieces come. Drop the text so far: the message has what stays of it. */
+/**
+ * AnswerEnded is sent to the conversation's members when an answer stops streaming. Discard the streamed
+ * text and show the answer's message instead.
+ */
 export interface AnswerEnded {
   question?: number;
-  /** Its seq; 0: there is none, because the question, the asker or the assistant has gone. */
+  /** The seq of the answer. Zero if the question was deleted, or the asker or assistant left. */
   answer?: number;
 }
 
-/** GrantsChanged says that the user has made a grant or has taken one back, or that a question has used one up. */
+/** GrantsChanged is sent to the user's devices when a grant is created, revoked or consumed by a question. */
 export type GrantsChanged = Record<string, never>;
 
 export type GrantScope =
   | 'SCOPE_UNSPECIFIED'
-  /** The latest messages of a conversation, or posts and comments of a tribe, in a range of time. */
+  /** The most recent messages of a conversation, or posts and comments of a tribe, within a time range. */
   | 'CONVERSATION'
-  /** Chosen messages. */
+  /** Individually selected messages. */
   | 'MESSAGES'
-  /** Their interests. */
+  /** The user's interests. */
   | 'TAGS'
-  /** Where they are, to a tenth of a degree. */
+  /** The user's location, rounded to 0.1 degrees. */
   | 'AREA'
-  /** The tribes and meetups that are recommended to them. */
+  /** The tribes and meetups recommended to the user. */
   | 'RECOMMENDATIONS';
 
-/** A Grant is something that an assistant may read when the user asks it. */
+/** A Grant allows an assistant to read certain data when it answers the user. */
 export interface Grant {
   id?: number;
-  /** User id. */
+  /** The assistant's user ID. */
   assistant?: string;
   scope?: GrantScope;
   conversation_id?: number;
-  /** Unix milliseconds: messages from this time on. */
+  /** The inclusive start of the time range, in Unix milliseconds. */
   since?: number;
-  /** Unix milliseconds: messages before this time; 0: also new ones. */
+  /** The exclusive end of the time range, in Unix milliseconds. Zero includes future messages. */
   before?: number;
   messages?: AnswerSource[];
   latitude?: number;
   longitude?: number;
-  /** When the grant ends, in Unix milliseconds. */
+  /** When the grant expires, in Unix milliseconds. */
   until?: number;
-  /** The next question uses it up. */
+  /** Whether the grant applies only to the next question. */
   once?: boolean;
 }
 
-/** An AnswerSource says where a message is. */
+/** An AnswerSource identifies a message that an assistant has read or may read. */
 export interface AnswerSource {
   conversation_id?: number;
   seq?: number;
-  /** In a receipt, if it is a comment: the id of the tribe or the page, and the seq of the post. */
+  /** For a comment in a receipt, the ID of the tribe or page. `post` is then the seq of the post. */
   parent_id?: number;
   post?: number;
 }
 
 export interface GrantRequest {
-  /** User id. */
+  /** The assistant's user ID. */
   assistant?: string;
   scope?: GrantScope;
-  /** With CONVERSATION, like the next two. */
+  /** Required for the CONVERSATION scope. */
   conversation_id?: number;
+  /** For the CONVERSATION scope, the inclusive start of the time range, in Unix milliseconds. */
   since?: number;
+  /** For the CONVERSATION scope, the exclusive end of the time range. Zero includes future messages. */
   before?: number;
-  /** With MESSAGES: up to 50. */
+  /** For the MESSAGES scope, 1 to 50 messages. */
   messages?: AnswerSource[];
-  /** With AREA. Both are rounded to a tenth of a degree. */
+  /** For the AREA scope. Both coordinates are rounded to 0.1 degrees. */
   latitude?: number;
   longitude?: number;
-  /** For how long, up to 30 days; 0: for the next question within ten minutes. */
+  /** The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes. */
   seconds?: number;
 }
 
@@ -2790,7 +2984,7 @@ export interface ListGrantsResponse {
   grants?: Grant[];
 }
 
-/** A Field is a kind of data that the model has got. */
+/** A Field is a category of data that was sent to the model. */
 export type AnswerReceiptField =
   | 'FIELD_UNSPECIFIED'
   | 'QUESTION'
@@ -2798,52 +2992,52 @@ export type AnswerReceiptField =
   | 'TALK'
   /** The texts, links and times of the sources, the dates of meetups, and the names of their conversations. */
   | 'MESSAGES'
-  /** First names of those who wrote the sources or are mentioned in them. */
+  /** The first names of the sources' authors and of the users they mention. */
   | 'NAMES'
   | 'TAGS'
   | 'AREA'
   | 'RECOMMENDATIONS'
-  /** That the asker is a minor. Only they see this. */
+  /** The fact that the asker is a minor. Visible only to the asker. */
   | 'IS_MINOR';
 
-/** An AnswerReceipt says what a model was shown for an answer. */
+/** An AnswerReceipt lists the data that was sent to a model to produce an answer. */
 export interface AnswerReceipt {
-  /** Their member number. */
+  /** The asker's member number. */
   asker?: number;
-  /** Read them with Messages.History. They may have gone since. */
+  /** The messages that the model saw. Fetch them with Messages.History; some may have been deleted. */
   sources?: AnswerSource[];
-  /** Empty: the model was not asked. */
+  /** Empty if the model was never called. */
   fields?: AnswerReceiptField[];
   provider?: string;
   model?: string;
-  /** The model has run on the server's own machine. */
+  /** Whether the model ran on the same machine as the server. */
   local?: boolean;
-  /** Number of messages of the talk. */
+  /** The number of earlier messages sent as chat history. */
   earlier?: number;
-  /** Number of messages that are protected, delete themselves, or that their authors or the rules do not allow. */
+  /** The number of messages excluded as protected, disappearing, or disallowed by their authors or the rules. */
   left_out?: number;
-  /** The grants had more than a model is shown at once, so only the latest messages were read. */
+  /** Whether the granted messages exceeded the context limit, so that only the newest were sent. */
   partial?: boolean;
-  /** Ids of those that it rests on, also through earlier answers. */
+  /** The IDs of the grants that the answer used, directly or through earlier answers. */
   grants?: number[];
-  /** Those elsewhere who were sent the question and the answer, to check them for harm. */
+  /** The external moderation services that received the question and the answer. */
   reviewers?: string[];
-  /** It rests on texts that were forwarded to the assistant, also through earlier answers. */
+  /** Whether the answer used forwarded messages, directly or through earlier answers. */
   forwarded?: boolean;
-  /** Whose words it may repeat, likewise. Clients do not get them. */
+  /** The authors that the answer may quote. Never sent to clients. */
   authors?: QuotedAuthor[];
 }
 
-/** A QuotedAuthor says where the name of an author is. After their erasure it leads to nobody. */
+/** A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased. */
 export interface QuotedAuthor {
   conversation_id?: number;
-  /** Their number there. 0: the conversation itself, until it is dissolved. */
+  /** The author's member number. Zero refers to the conversation itself, until it is dissolved. */
   member?: number;
-  /** Instead: the seq of a forwarded copy of their message. */
+  /** The seq of a forwarded copy of the author's message, as an alternative to `member`. */
   copy?: number;
 }
 
-/** An AssistantUse is the record of one question. */
+/** An AssistantUse is the usage record of one question. */
 export interface AssistantUse {
   /** Unix milliseconds. */
   at?: number;
@@ -2853,26 +3047,29 @@ export interface AssistantUse {
   scopes?: GrantScope[];
   fields?: AnswerReceiptField[];
   sources?: number;
-  /** A keyed hash of all that the model was shown. */
+  /** A keyed hash of the model's entire input. */
   digest?: string;
-  /** Unspecified: it has not ended, or the server has failed meanwhile. */
+  /** Unspecified if the answer is in progress or was interrupted by a server failure. */
   ending?: GeneratedEnding;
-  /** The category for which the reviewer has blocked it. */
+  /** The moderation category, if the question or answer was blocked. */
   verdict?: string;
   prompt_tokens?: number;
   answer_tokens?: number;
 }
 
-/** UseTexts has the texts of a question, with the key of its record. It needs the consent "improve_assistants". */
+/**
+ * UseTexts stores the text of a question and its answer under the same key as the usage record. It is
+ * written only if the user has consented to "improve_assistants".
+ */
 export interface UseTexts {
-  /** Up to 4 KiB of it, like the answer. */
+  /** Truncated to 4 KiB, as is the answer. */
   question?: string;
-  /** Empty if it rests on messages of other people. */
+  /** Empty if the answer is based on other users' messages. */
   answer?: string;
 }
 
 export interface ListUsageRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
   limit?: number;
 }
@@ -2885,7 +3082,7 @@ export interface AuditUsageRequest {
 
 export interface ListUsageResponse {
   uses?: UseItem[];
-  /** Empty: there is no more. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -2910,14 +3107,14 @@ export interface GetUserResponse {
   /** Unix milliseconds. */
   created_at?: number;
   online?: boolean;
-  /** The reason; empty: they are not. */
+  /** The reason for the suspension. Empty if the user is not suspended. */
   suspended_for?: string;
 }
 
 export interface SuspendUserRequest {
   request_id?: string;
   user_id: string;
-  /** The person can read it. */
+  /** Shown to the suspended user. */
   reason?: string;
 }
 
@@ -2933,7 +3130,7 @@ export type ReinstateUserResponse = Record<string, never>;
 export interface UserTokenRequest {
   user_id?: string;
   device_id?: string;
-  /** Seconds, at most a day. Default: access_token_ttl. */
+  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
   expires_in?: number;
 }
 
@@ -2945,9 +3142,9 @@ export interface SetFavouriteRequest {
   request_id?: string;
   conversation_id?: number;
   seq?: number;
-  /** false: remove it. */
+  /** True adds or moves the favorite, and false removes it. */
   on?: boolean;
-  /** Up to 32 characters; empty: none. */
+  /** An optional folder name of up to 32 characters. */
   folder?: string;
 }
 
@@ -2961,7 +3158,7 @@ export interface ListFavouritesResponse {
 
 export interface RecordBrowsingRequest {
   conversation_id?: number;
-  /** Of a post; 0: the tribe or the page itself. */
+  /** The seq of the post, or zero for the tribe or page itself. */
   seq?: number;
 }
 
@@ -2990,10 +3187,13 @@ export interface DeleteBrowsedRequest {
 
 export type DeleteBrowsedResponse = Record<string, never>;
 
-/** FavouritesChanged tells the user's devices to list their favourites again. */
+/**
+ * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+ * Favourites.List to get the new state.
+ */
 export type FavouritesChanged = Record<string, never>;
 
-/** A Favourite is a post that the user wants to find again. */
+/** A Favourite is a reference to a post that the user has saved. */
 export interface Favourite {
   conversation_id?: number;
   seq?: number;
@@ -3002,38 +3202,48 @@ export interface Favourite {
   folder?: string;
 }
 
-/** BrowsingRecord is a post or a tribe that the user has looked at. */
+/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
 export interface BrowsingRecord {
   conversation_id?: number;
-  /** 0: the tribe or the page itself. */
+  /** The seq of the post, or zero for the tribe or page itself. */
   seq?: number;
-  /** Unix milliseconds; the last time. */
+  /** The time of the most recent view, in Unix milliseconds. */
   at?: number;
 }
 
 export interface MissedRequest {
   conversation_id: number;
-  /** The stretch begins at this seq, or at the time `since`, in Unix milliseconds. With neither, it is what is unread. */
+  /**
+   * The seq at which the range starts. If neither `from` nor `since` is set, the range starts at the first
+   * unread message.
+   */
   from?: number;
+  /** The time at which the range starts, in Unix milliseconds. Cannot be combined with `from`. */
   since?: number;
-  /** Of highlights. The default is 7, the maximum 20. */
+  /** The number of highlights to return. Default 7, maximum 20. */
   limit?: number;
 }
 
-/** MissedResponse is about the messages of others in a stretch, without those of people whom the caller has blocked. */
+/**
+ * MissedResponse summarizes a range of messages, excluding the caller's own messages and messages from
+ * users the caller has blocked.
+ */
 export interface MissedResponse {
   conversation_id?: number;
-  /** How many were looked at. */
+  /** The number of messages analyzed. */
   messages?: number;
-  /** The stretch is longer than 500 messages, 200 posts or a megabyte. Of the earlier ones, only mentions and pins were looked at. */
+  /**
+   * Whether the range exceeds 500 messages, 200 posts or 1 MiB. If so, the older part was searched only
+   * for mentions and pins.
+   */
   partial?: boolean;
-  /** Time of the first one that was looked at, in Unix milliseconds. */
+  /** The time of the oldest message analyzed, in Unix milliseconds. */
   since?: number;
-  /** The most important first. */
+  /** Most important first. */
   highlights?: Highlight[];
-  /** Up to eight, by their number of messages. */
+  /** Up to 8 authors, most active first. */
   writers?: MissedWriter[];
-  /** Up to five words that several messages have, the most frequent first. */
+  /** Up to 5 words that occur in several messages, most frequent first. */
   topics?: string[];
 }
 
@@ -3041,27 +3251,27 @@ export type HighlightReason =
   | 'REASON_UNSPECIFIED'
   | 'MENTIONS_YOU'
   | 'REPLIES_TO_YOU'
-  /** During the stretch. The message may be older. */
+  /** The message was pinned within the range, though it may be older. */
   | 'PINNED'
-  /** It announces one that is not over. */
+  /** The message announces a meetup that has not ended. */
   | 'MEETUP'
   | 'POLL'
-  /** A question to which nobody has replied. */
+  /** The message is a question with no replies. */
   | 'UNANSWERED'
-  /** It has several replies or comments. */
+  /** The message has at least 2 replies or comments. */
   | 'DISCUSSED'
-  /** It has several reactions. */
+  /** The message has at least 2 reactions. */
   | 'LIKED'
   | 'NAMES_A_TIME'
-  /** It has words of `topics`. */
+  /** The message contains at least 2 words from `topics`. */
   | 'ON_TOPIC'
-  /** Nothing stands out, and it is among the last. */
+  /** A recent message, added because there were too few highlights. */
   | 'LATEST';
 
-/** A Highlight is a message with the reasons for which it was picked. */
+/** A Highlight is a selected message and the reasons why it was selected. */
 export interface Highlight {
   quote?: Quote;
-  /** In the order of their numbers. */
+  /** Sorted by enum value. */
   reasons?: HighlightReason[];
   replies?: number;
   reactions?: number;
@@ -3076,18 +3286,18 @@ export type MissedOverviewRequest = Record<string, never>;
 
 export interface MissedOverviewResponse {
   dialogs?: MissedResponse[];
-  /** So many more dialogs have unread messages. */
+  /** The number of unread chats that did not fit in the overview. */
   others?: number;
 }
 
-/** CreateChannelRequest must have a request_id: the id of the channel is computed from it. */
+/** CreateChannelRequest requires a `request_id`, from which the channel's ID is derived. */
 export interface CreateChannelRequest {
   request_id: string;
   name?: string;
   description?: string;
-  /** Anybody may subscribe, and can find it (see Discovery) if its owner is an adult. */
+  /** Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery. */
   public?: boolean;
-  /** Posts show who wrote them. */
+  /** Shows the author on each post. */
   signatures?: boolean;
 }
 
@@ -3095,10 +3305,7 @@ export interface CreateChannelResponse {
   conversation_id?: number;
 }
 
-/**
- * ChangeChannelRequest changes only the fields that are set. A change of `signatures` applies
- * to new posts; existing posts stay as they are.
- */
+/** ChangeChannelRequest changes only the fields that are set. Changing `signatures` affects only new posts. */
 export interface ChangeChannelRequest {
   conversation_id: number;
   request_id?: string;
@@ -3108,9 +3315,8 @@ export interface ChangeChannelRequest {
 export type ChangeChannelResponse = Record<string, never>;
 
 /**
- * ViewRequest counts the caller as a viewer of every post up to seq, starting after the last
- * post that they viewed or from when they subscribed. Each person is counted once for each
- * post.
+ * ViewRequest adds one view to each post up to `seq` that the caller has not viewed yet. Posts from before
+ * the caller subscribed are not counted.
  */
 export interface ViewRequest {
   conversation_id: number;
@@ -3122,11 +3328,11 @@ export type ViewResponse = Record<string, never>;
 
 export interface ViewsRequest {
   conversation_id: number;
-  /** Seqs of at most 100 posts, which must be near each other. */
+  /** The seqs of 1 to 100 posts. The lowest and highest can differ by at most 1,024. */
   seqs?: number[];
 }
 
-/** ViewsResponse leaves out seqs that are not posts that the caller may see. */
+/** ViewsResponse contains entries only for posts that exist and are visible to the caller. */
 export interface ViewsResponse {
   posts?: PostViews[];
 }
@@ -3142,59 +3348,66 @@ export interface ChannelCreated {
 }
 
 /**
- * SubscriberLeft is sent when a subscriber has left or was removed. It does not name them. It
- * is the last event that they receive.
+ * SubscriberLeft is sent when a subscriber leaves or is removed. It does not identify the subscriber, and
+ * is the last event they receive from the channel.
  */
 export type SubscriberLeft = Record<string, never>;
 
-/**
- * AdminsChanged is sent when somebody has become an admin or the owner, or no longer is.
- * Groups.Members returns the current admins.
- */
+/** AdminsChanged is sent when a channel's owner or admins change. Call Groups.Members for the current list. */
 export type AdminsChanged = Record<string, never>;
 
-/** ChannelChanged contains all settings that only channels have, after a change. */
+/**
+ * ChannelChanged is sent to subscribers when a channel-specific setting changes. It contains the current
+ * values.
+ */
 export interface ChannelChanged {
   signatures?: boolean;
 }
 
-/** A CommentItem is a comment as one reader sees it. */
+/** A CommentItem is a comment as the caller sees it. */
 export interface CommentItem {
-  /** In the thread. */
+  /** The comment's seq in the thread. */
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
   /** User id of the author. */
   by?: string;
-  /** Absent, like `at` and `by`, if the comment was deleted or the caller may not read it, but it has replies. */
+  /**
+   * The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
+   * without `content`, `at` or `by`.
+   */
   content?: Content;
   /** Unix milliseconds; 0: never. */
   edited_at?: number;
-  /** Seq of the comment under which it stands; 0: it stands under the post. */
+  /** The seq of the top-level comment that this reply belongs to. Zero for a top-level comment. */
   parent?: number;
-  /** User id of the person to whose comment it replies, if the caller may read that. */
+  /** The ID of the user being replied to. Empty if the caller cannot read their comment. */
   answers?: string;
-  /** Their number, with those that the caller may not read. */
+  /** The number of replies, including replies hidden from the caller. */
   replies?: number;
   likes?: number;
-  /** By the caller. */
+  /** Whether the caller liked the comment. */
   liked?: boolean;
-  /** As in MessageSent, like the next. Clients must show both. */
+  /** See MessageSent.forwarded. Clients must display it. */
   forwarded?: Forwarded;
+  /** See MessageSent.generated. Clients must display it. */
   generated?: Generated;
 }
 
-/** ListCommentsResponse may contain fewer comments than the limit, or none. Only an empty cursor means that there are no more. */
+/**
+ * ListCommentsResponse is a page of comments. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
 export interface ListCommentsResponse {
   comments?: CommentItem[];
   cursor?: string;
-  /** 0: there are no comments; see Open. */
+  /** The thread's conversation ID. Zero if there are no comments; call Open to get it. */
   thread_id?: number;
-  /** Comments and replies in the thread. */
+  /** The number of comments in the thread, including replies. */
   total?: number;
-  /** Why the caller cannot write a comment; empty: they can. */
-  refusal?: string;
-  /** The caller may delete the comments of others. */
+  /** Why the caller cannot comment. Absent if commenting is allowed. */
+  comment_error?: ErrorInfo;
+  /** Whether the caller can delete other users' comments. */
   deletes?: boolean;
 }
 
@@ -3210,23 +3423,23 @@ export interface OpenThreadResponse {
 }
 
 export type ListCommentsRequestOrder =
-  /** OLDEST. */
+  /** Defaults to OLDEST. */
   | 'ORDER_UNSPECIFIED'
   | 'OLDEST'
   | 'LATEST'
-  /** By the number of likes and replies. Replies come as with OLDEST. */
+  /** Most likes and replies first. Lists of replies are sorted as with OLDEST. */
   | 'HOT';
 
 /**
- * ListCommentsRequest selects comments in pages. New comments do not shift the pages. In the order HOT, a comment
- * that gets a like or a reply meanwhile can be missed or repeated.
+ * ListCommentsRequest selects a page of comments. New comments do not shift later pages. With HOT, a
+ * comment that receives a like or reply between requests can be skipped or repeated.
  */
 export interface ListCommentsRequest {
   /** Of the tribe or the page. */
   conversation_id: number;
   /** Of the post. */
   seq?: number;
-  /** List the replies to this comment instead. */
+  /** If set, lists the replies to the comment with this seq. */
   parent?: number;
   order?: ListCommentsRequestOrder;
   /** From the previous page; empty: the first. */
@@ -3234,22 +3447,26 @@ export interface ListCommentsRequest {
   /** 20 is the default, and 100 the maximum. */
   limit?: number;
   /**
-   * Seq of a comment, for a link to it. With OLDEST and without a cursor, the page begins with this comment, or with the one under
-   * which it stands. It is ignored if the caller cannot read that comment.
+   * The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
+   * starts at its top-level comment. Applies only with OLDEST and no cursor, and is ignored if the caller
+   * cannot read the comment.
    */
   from?: number;
 }
 
-/** ThreadOpened is the first event of a thread. Nobody receives it. */
+/** ThreadOpened is the first event of a thread. It is not delivered to clients. */
 export type ThreadOpened = Record<string, never>;
 
-/** Commented says that comments were written, edited or deleted. A thread sends it at most once a second. */
+/**
+ * Commented is sent to a thread's subscribers when comments are added, edited or deleted, at most once per
+ * second.
+ */
 export interface Commented {
-  /** Comments and replies in the thread. */
+  /** The number of comments in the thread, including replies. */
   total?: number;
   /**
-   * So much happens, or so many may be reading, that clients should not load the comments by themselves: say how many
-   * are new, and load them when the person asks.
+   * Whether the thread is too active, or its audience too large, for automatic reloading. If true, show
+   * the number of new comments and load them only when the user asks.
    */
   busy?: boolean;
 }
@@ -3257,10 +3474,7 @@ export interface Commented {
 export interface GiveConsentRequest {
   request_id?: string;
   purpose?: string;
-  /**
-   * The version of the text that the person has read: that of ConsentItem. Another version than
-   * the current one is refused, because they have to read the current text first.
-   */
+  /** The version of the text that the user was shown, from ConsentItem. It must be the current version. */
   version?: number;
 }
 
@@ -3280,20 +3494,20 @@ export interface ListConsentsResponse {
 }
 
 export interface ConsentItem {
-  /** "contacts". Apps with texts in other languages find them by this name. */
+  /** A stable name, such as "contacts". Apps can use it to look up translations. */
   purpose?: string;
-  /** What the data is used for, in English, to be read after "We use your data". */
+  /** English text that completes the sentence "We use your data …". */
   about?: string;
-  /** Of this text. */
+  /** The version of the `about` text. */
   version?: number;
-  /** False also if the person has agreed to an earlier version only, or if somebody else gets the data now. */
+  /** True if the user has consented to the current version and the current data recipients. */
   given?: boolean;
-  /** When the person last gave or withdrew it, in Unix milliseconds; 0: never. */
+  /** When consent was last given or withdrawn, in Unix milliseconds. Zero means never. */
   at?: number;
 }
 
 export interface ConsentHistoryRequest {
-  /** Or "terms": the versions of the terms that the caller has accepted. */
+  /** A purpose name, or "terms" for the versions of the terms that the caller accepted. */
   purpose?: string;
   /** From the previous page; empty: the first page. */
   cursor?: string;
@@ -3308,25 +3522,25 @@ export interface ConsentHistoryResponse {
 }
 
 export interface ConsentEntry {
-  /** False: withdrawn. */
+  /** False for a withdrawal. */
   given?: boolean;
   version?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** Empty: a guardian has withdrawn it. */
+  /** Empty if a guardian withdrew the consent. */
   device_id?: string;
-  /** Who got the data then, for a purpose that names them: assistants, translation, transcription. */
+  /** Who received the data at the time. Set for assistants, translation and transcription. */
   recipients?: string[];
 }
 
-/** ConsentGiven is sent when the user has agreed to a purpose. */
+/** ConsentGiven is sent to a user's devices when the user consents to a purpose. */
 export interface ConsentGiven {
   purpose?: string;
 }
 
 /**
- * ConsentWithdrawn says that the data of a purpose must not be used any more. The feature that
- * used it deletes it in the same step, with entity.After.
+ * ConsentWithdrawn is sent to a user's devices when a consent is withdrawn. The server stops using the
+ * data for that purpose and deletes it.
  */
 export interface ConsentWithdrawn {
   purpose?: string;
@@ -3444,7 +3658,7 @@ export interface SavedContact {
 export interface SaveContactRequest {
   request_id?: string;
   user_id?: string;
-  /** At least one of the names must not be empty. */
+  /** At least one of `first_name` and `last_name` is required. */
   first_name?: string;
   last_name?: string;
 }
@@ -3466,7 +3680,7 @@ export interface ListContactsRequest {
 }
 
 export interface ListContactsResponse {
-  /** In the order of their user numbers. */
+  /** Sorted by user number. */
   contacts?: SavedContact[];
   /** Empty: this is the last page. */
   cursor?: string;
@@ -3476,20 +3690,23 @@ export interface ImportContactsRequest {
   request_id?: string;
   /** At most 500. */
   contacts?: PhoneContact[];
-  /** The country calling code for numbers without a plus sign, such as 49. With 0, they are skipped. */
+  /**
+   * The country calling code for numbers without a plus sign, such as 49. If zero, those numbers are
+   * skipped.
+   */
   calling_code?: number;
 }
 
 export interface PhoneContact {
-  /** As in the address book, such as "+49 151 12345678". The server normalises it. */
+  /** As written in the address book, such as "+49 151 12345678". The server normalizes it. */
   phone_number?: string;
-  /** At least one of the names must not be empty. */
+  /** At least one of `first_name` and `last_name` is required. */
   first_name?: string;
   last_name?: string;
 }
 
 export interface ImportContactsResponse {
-  /** How many contacts were ignored because phone_number is not a possible number. */
+  /** The number of contacts that were skipped because `phone_number` is invalid. */
   skipped?: number;
 }
 
@@ -3500,32 +3717,32 @@ export interface ForgetContactsRequest {
 export type ForgetContactsResponse = Record<string, never>;
 
 /**
- * ContactChanged tells the user's devices that a person was saved, renamed or removed. They get
- * the person again with People.Get.
+ * ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
+ * contact with People.Get.
  */
 export interface ContactChanged {
-  /** Empty: there may be many. Devices get the list again. */
+  /** If empty, several contacts may have changed; refetch the list. */
   user_id?: string;
 }
 
-/** A Requirement is something that a tenant requires of people before they can use the server. */
+/** A Requirement is a condition that a user must meet before they can use the server. */
 export type Requirement =
   | 'REQUIREMENT_UNSPECIFIED'
-  /** They have to say when they were born: Ages.Declare. */
+  /** The user must enter their birth date with Ages.Declare. */
   | 'DECLARE_AGE'
-  /** They are too young for this server. Ages.Get returns from when on they can try again. */
+  /** The user is too young for this server. Ages.Get returns when they can try again. */
   | 'BE_OLDER'
-  /** They have to accept the current terms: Terms.Get and Terms.Accept. */
+  /** The user must accept the current terms. See Terms.Get and Terms.Accept. */
   | 'ACCEPT_TERMS'
-  /** They need a guardian who allows them to use the server: Guardians.Invite. */
+  /** The user needs a guardian's approval. See Guardians.Invite. */
   | 'HAVE_GUARDIAN'
-  /** They have deleted their account, and can still keep it: Accounts.CancelDelete. */
+  /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
-  /** The tenant has suspended them. Only it can end that. */
+  /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
   | 'BE_REINSTATED'
   /**
-   * People who know them say that they are too young. They wait until the tenant has checked that:
-   * Ages.Get returns for how long at most.
+   * The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
+   * freeze expires.
    */
   | 'HAVE_AGE_CHECKED';
 
@@ -3534,11 +3751,11 @@ export type RequirementsRequest = Record<string, never>;
 export interface RequirementsResponse {
   /** In the order in which an app should show them. */
   requirements?: Requirement[];
-  /** Only with KEEP_ACCOUNT: when it is too late, in Unix milliseconds. */
+  /** With KEEP_ACCOUNT, when the account will be erased, in Unix milliseconds. */
   account_ends_at?: number;
-  /** Only with BE_REINSTATED: the reason. */
+  /** With BE_REINSTATED, the reason for the suspension. */
   suspended_for?: string;
-  /** Who runs the server and how to reach them, if they have said it (the setting run_by). */
+  /** The operator's name and contact details, if the `run_by` setting is configured. */
   run_by?: string;
 }
 
@@ -3558,7 +3775,7 @@ export interface DeviceItem {
   added_at?: number;
   /** Unix milliseconds, rounded down to the hour. */
   connected_at?: number;
-  /** Where it has signed in, if the server knows. */
+  /** The city in which the device signed in, if known. */
   city?: string;
 }
 
@@ -3586,32 +3803,29 @@ export interface DeviceAdded {
   app?: string;
 }
 
-/** DeviceForgotten is sent when a device is removed from the user's list to make room. */
+/** DeviceForgotten is sent to a user's devices when a device is evicted from their full device list. */
 export interface DeviceForgotten {
-  /**
-   * The device that was removed because the list was full. It had not connected for the
-   * longest time.
-   */
+  /** The evicted device, which was the least recently connected. */
   device_id?: string;
 }
 
-/** DeviceSignedOut is sent when one of the user's devices was signed out, or all but one. */
+/** DeviceSignedOut is sent to a user's devices when one or more of them are signed out. */
 export interface DeviceSignedOut {
-  /** Empty: all devices except `kept_device_id`. */
+  /** If empty, all devices except `kept_device_id` were signed out. */
   device_id?: string;
   /** The device that is still signed in, if `device_id` is empty. */
   kept_device_id?: string;
-  /** The user has too many devices, and a newer one has taken its place. */
+  /** True if a newer device replaced this one because of the device limit. */
   replaced?: boolean;
-  /** The device has asked for it itself. */
+  /** True if the device signed itself out. */
   voluntary?: boolean;
-  /** Its refresh token was used twice, so it may have been stolen. */
+  /** True if the device's refresh token was reused, which suggests that it was stolen. */
   token_reused?: boolean;
 }
 
 /**
- * UserRestricted says that the user does not meet a requirement any more, for example because
- * they are too young. The server then closes the connections of all their devices.
+ * UserRestricted is sent when a user no longer meets a requirement, such as the minimum age. The server
+ * then closes all their connections. See Devices.Requirements.
  */
 export type UserRestricted = Record<string, never>;
 
@@ -4655,59 +4869,62 @@ export type DiscoveryItemKind =
   | 'CHANNEL'
   | 'MEETUP'
   | 'PAGE'
-  /** Posts are only recommended. */
+  /** Posts appear only in recommendations. */
   | 'POST';
 
-/** DiscoveryItem is something that a stranger can find. */
+/** A DiscoveryItem is a search result or a recommended item. */
 export interface DiscoveryItem {
   kind?: DiscoveryItemKind;
-  /** Of a meetup or a post: that of its tribe. A page has none. */
+  /** For a meetup or post, the ID of its tribe. Zero for a page. */
   conversation_id?: number;
-  /** Of a meetup: its title. */
+  /** For a meetup, its title. */
   name?: string;
-  /** Of a tribe or a channel: its first 200 characters. */
+  /** The first 200 characters of a tribe's or channel's description. */
   description?: string;
-  /** Of a tribe or a page. */
+  /** Set for tribes and pages. */
   tags?: string[];
-  /** Of a tribe, as in Tribes.Get. */
+  /** A tribe's cover image, as in Tribes.Get. */
   cover?: Image;
-  /** An H3 cell: the home of a tribe, the area of a meetup or else the home of its tribe, or the district of a page. */
+  /** The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home). */
   area?: string;
-  /** Of a tribe or a channel. */
+  /** The member count of a tribe or channel. */
   members?: number;
   join_rule?: JoinRule;
-  /** The caller is in the conversation. */
+  /** Whether the caller is a member. */
   joined?: boolean;
-  /** Of a post, or of that of a meetup. */
+  /** The seq of the post. For a meetup, the post that announces it. */
   seq?: number;
   post?: PostItem;
-  /** Its next date. */
+  /** The meetup's next date. */
   meetup?: MeetupItem;
-  /** Whose page it is. */
+  /** The page's owner. */
   person?: PersonItem;
 }
 
 export interface DiscoverRequest {
   /**
-   * Each word must begin a word of the name, the tags or the description. Of a long description only about the first
-   * hundred words are found, and a single letter finds only itself.
+   * The search terms. Each term must be a prefix of a word in the name, tags or description. A single
+   * letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
    */
   words?: string;
-  /** A whole tag of a page or a tribe. The tribe's meetups have it, too. */
+  /** An exact tag of a page or tribe. Meetups inherit their tribe's tags. */
   tag?: string;
-  /** An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it. */
+  /**
+   * A resolution 5 H3 cell (about 17 km across), in hexadecimal. Matches items in that cell and the
+   * adjacent cells.
+   */
   district?: string;
-  /** Absent: all kinds. */
+  /** Omit it to search all kinds. */
   kind?: DiscoveryItemKind;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default and the maximum. */
+  /** The page size. The default and maximum are 20. */
   limit?: number;
 }
 
 /**
- * DiscoverResponse may contain fewer results than the limit, or none. Only an empty cursor means that there are no more.
- * What grows or shrinks between two pages may be in both or in neither.
+ * DiscoverResponse is a page of results. A page can be short or empty, so keep paging until the cursor is
+ * empty. An item whose member count changes between requests may be repeated or skipped.
  */
 export interface DiscoverResponse {
   found?: DiscoveryItem[];
@@ -4715,46 +4932,46 @@ export interface DiscoverResponse {
 }
 
 export interface RecommendRequest {
-  /** Where the caller is, as in DiscoverRequest; empty: they do not say. */
+  /** Optional. The caller's location, as a resolution 5 H3 cell in hexadecimal. */
   district?: string;
 }
 
 export interface RecommendResponse {
-  /** At most 20. The reasons take turns. */
+  /** Up to 20 items, interleaved by reason. */
   recommended?: Recommendation[];
 }
 
 export type RecommendationReason =
   | 'REASON_UNSPECIFIED'
-  /** It shares `tag` with the caller's tribe `like`. */
+  /** The item shares `tag` with the caller's tribe named in `like`. */
   | 'SHARED_TAG'
   /** `tag` is among the caller's interests. */
   | 'INTEREST'
-  /** It is near the district of the request. */
+  /** The item is near the district in the request. */
   | 'NEAR_YOU'
-  /** It is near the home of the caller's tribe `like`. */
+  /** The item is near the home of the caller's tribe named in `like`. */
   | 'NEAR_TRIBE';
 
 export interface Recommendation {
   what?: DiscoveryItem;
   reason?: RecommendationReason;
   tag?: string;
-  /** The name of a tribe. */
+  /** The name of the caller's tribe that led to this recommendation. */
   like?: string;
 }
 
 export interface DismissRecommendedRequest {
   conversation_id?: number;
-  /** Of a post or a meetup; 0: the tribe. */
+  /** The seq of a post or meetup, or zero for the whole tribe. */
   seq?: number;
 }
 
 export type DismissRecommendedResponse = Record<string, never>;
 
 export interface SetListedPageRequest {
-  /** Up to 10, each of up to 30 letters, digits, hyphens or spaces. */
+  /** Up to 10 tags, each with up to 30 letters, digits, hyphens or spaces. */
   tags?: string[];
-  /** As in DiscoverRequest; empty: none. Every adult who finds the page sees it. */
+  /** Optional. A resolution 5 H3 cell, visible to every adult who finds the page. */
   district?: string;
 }
 
@@ -4827,19 +5044,22 @@ export interface ListFeedRequest {
   limit?: number;
 }
 
-/** ListFeedResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more. */
+/**
+ * ListFeedResponse is a page of the feed. A page can be short or empty; keep paging until `cursor` is
+ * empty.
+ */
 export interface ListFeedResponse {
   posts?: PostItem[];
   cursor?: string;
-  /** Those of these posts. */
+  /** The tribes and pages that these posts belong to. */
   places?: FeedPlace[];
-  /** The caller is in more places than a feed reads, usually 1,000. Some of the pages that they follow are left out. */
+  /** True if some followed pages were skipped because the feed has too many sources (usually over 1,000). */
   partial?: boolean;
 }
 
 export interface FeedPlace {
   conversation_id?: number;
-  /** What the caller may do there now. */
+  /** The caller's current rights in this tribe or page. */
   rights?: RightKind[];
 }
 

@@ -60,7 +60,7 @@ async function uploadParts(id: string) {
     } catch (error) {
       const no = error as ApiError;
       if (!now()) break;
-      if (no.english?.startsWith('this image') && (await convertPart(s, i))) continue;
+      if ((no.reason === 'invalid_image' || no.reason === 'too_many_pixels') && (await convertPart(s, i))) continue;
       if (no.code === 'not_found' && failures++ < maxRounds)
         change(s, i, { ref: undefined, round: (s.parts![i]!.round ?? 0) + 1 });
       else if (!no.passing) markFailed(s, no);

@@ -33,7 +33,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
       (no: ApiError) => {
         group.value = undefined;
         refused.value = no.passing ? '' : no.code;
-        back.value = Date.parse(/\d{4}-\S+Z/.exec(no.english)?.[0] ?? '') || 0;
+        back.value = Date.parse(no.params?.until ?? '') || 0;
       },
     );
   useEffect(

@@ -50,7 +50,7 @@ export interface ThreadContext {
   parents: Map<number, number>; // Maps a comment's seq to the seq of its top-level comment.
   sought?: number; // The seq of the comment that the URL links to.
   branch?: number; // The seq of the top-level comment that is or contains `sought`.
-  refusal?: string;
+  readOnly: boolean;
   deletes?: boolean;
   total: number;
 }
@@ -261,7 +261,7 @@ function Comments({
     branch,
     parents: useRef(new Map()).current,
     total: list?.page.total ?? 0,
-    refusal: list?.page.comment_error,
+    readOnly: Boolean(list?.page.comment_error),
     deletes: list?.page.deletes,
   };
   const sending = usePendingItems(
@@ -490,7 +490,7 @@ function Comment({
         <Translation under={item.conversation_id!} thread={thread} item={c} />
         <p class="acts">
           <Like conversation={thread} item={c} renew={renew} may={talk.rights?.includes('REACT') ?? false} small />
-          {!talk.refusal && (
+          {!talk.readOnly && (
             <button class="button hushed" onClick={answer}>
               {t.reply}
             </button>

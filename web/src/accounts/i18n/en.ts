@@ -145,7 +145,6 @@ export const en = {
   addSecond: 'Turn on two-step verification. It takes full effect after a week.',
   secondStays: 'Your second password is unchanged, but its recovery email was removed.',
   noAnchor: 'No account found. Try an older email or phone number',
-  needs: (name: string) => `To recover this account, use: ${name}`,
   fasterHere: 'If this was you, recover on this device to skip the wait.',
   takeBackHere: 'Recover on this device',
   tryAgain: 'Check your connection and try again.',

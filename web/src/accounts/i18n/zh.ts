@@ -132,7 +132,6 @@ export const zh: Strings = {
   addSecond: '建议开启两步验证，一周后完全生效。',
   secondStays: '你的两步验证密码已保留，但其恢复邮箱已被移除。',
   noAnchor: '未找到账号，请尝试更早绑定的邮箱或手机号',
-  needs: (name: string) => `此账号只能用以下方式找回：${name}`,
   fasterHere: '如果是你本人，可以在此设备上找回，无需等待。',
   takeBackHere: '在此设备找回',
   tryAgain: '请检查网络连接，然后重试。',

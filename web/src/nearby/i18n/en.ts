@@ -89,7 +89,7 @@ export const en = {
   placesNearYou: 'Groups, tribes and events near you',
   fromHere: 'Near your location',
   fromArea: 'Near the center of your area',
-  onlyDistrict: 'Only your district (about 20 km wide) is sent to the server. No one sees that you searched.',
+  onlyDistrict: 'Only your district (about 17 km wide) is sent to the server. No one sees that you searched.',
   findPlaces: 'Find places near me',
   usePosition: 'Use my location',
   findingYou: 'Finding your location…',

@@ -83,7 +83,7 @@ export const zh: Strings = {
   placesNearYou: '你附近的群组、部落和活动',
   fromHere: '当前位置附近',
   fromArea: '所在区域中心附近',
-  onlyDistrict: '仅向服务器发送大致区域（宽约 20 公里）。他人不会知道你在搜索。',
+  onlyDistrict: '仅向服务器发送大致区域（宽约 17 公里）。他人不会知道你在搜索。',
   findPlaces: '查找附近的地点',
   usePosition: '使用我的位置',
   findingYou: '正在定位…',

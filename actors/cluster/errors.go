@@ -1,0 +1,79 @@
+package cluster
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errPeerObjectNotFound = entity.DefineError(entity.NotFound, "peer_object_not_found",
+		"the node does not have this object")
+	errStorageFormatMismatch = entity.DefineError(entity.Conflict, "storage_format_mismatch",
+		"the nodes have different storage formats or protocols; run the same version of kith on all of them")
+	errClusterListenFailed = entity.DefineError(entity.Conflict, "cluster_listen_failed",
+		"cannot listen for other nodes (cluster.listen): {detail}")
+	errLeaderNotUpgraded = entity.DefineError(entity.Unsupported, "leader_not_upgraded",
+		"the cluster's leader does not support this method yet; try again when all nodes are upgraded")
+	errClusterAddressRequired = entity.DefineError(entity.Invalid, "cluster_address_required",
+		"specify the address at which other nodes can reach this one, for example: kith cluster invite --listen 10.0.0.1:8004")
+	errInvalidClusterAddress = entity.DefineError(entity.Invalid, "invalid_cluster_address",
+		"cannot use this address for the cluster: {detail}")
+	errTooManyJoiningNodes = entity.DefineError(entity.Overloaded, "too_many_joining_nodes",
+		"too many nodes are joining at once; try again in a moment")
+	errTooManyClusterInvitations = entity.DefineError(entity.TooLarge, "too_many_cluster_invitations",
+		"the cluster already has {limit} unused invitations; each expires after one hour")
+	errClusterInvitationExpired = entity.DefineError(entity.Denied, "cluster_invitation_expired",
+		"this invitation has expired or was already used; get a new one with kith cluster invite")
+	errNodeCannotJoin = entity.DefineError(entity.Invalid, "node_cannot_join",
+		"this node cannot join; give it an empty data directory, and check cluster.name and cluster.listen")
+	errNodeVersionTooOld = entity.DefineError(entity.Conflict, "node_version_too_old",
+		"this node runs an older version of kith than the cluster; upgrade it")
+	errNodeNameInUse = entity.DefineError(entity.Exhausted, "node_name_in_use",
+		"a node named {name} is running; stop it if this node replaces it, or choose another cluster.name")
+	errTooManyNodes = entity.DefineError(entity.TooLarge, "too_many_nodes",
+		"a cluster can have at most {limit} nodes")
+	errNodeNotFound = entity.DefineError(entity.NotFound, "node_not_found",
+		"there is no node named {name}; list the nodes with kith cluster status")
+	errNodeCannotLead = entity.DefineError(entity.Conflict, "node_cannot_lead",
+		"{name} cannot become the leader: it is not a voter, is unreachable or stopping, or has a disk or clock problem")
+	errLeadershipTransferFailed = entity.DefineError(entity.Conflict, "leadership_transfer_failed",
+		"no other node became the leader; check kith cluster status")
+	errVotersChanged = entity.DefineError(entity.Conflict, "voters_changed",
+		"the set of voters changed during the removal; try again, and remove one node at a time")
+	errQuorumAtRisk = entity.DefineError(entity.Conflict, "quorum_at_risk",
+		"removing {name} would leave too few running voters; add a node first, or remove the unreachable nodes")
+	errFilesNotReplicated = entity.DefineError(entity.Conflict, "files_not_replicated",
+		"other nodes are still copying or verifying the files on {name}; keep it running, and try again later")
+	errClusterNotUpgraded = entity.DefineError(entity.Unsupported, "cluster_not_upgraded",
+		"{method} is unavailable until all nodes of the cluster are upgraded")
+	errTooManyPeerConnections = entity.DefineError(entity.Overloaded, "too_many_peer_connections",
+		"the node has too many connections from other nodes")
+	errNotAClusterNode = entity.DefineError(entity.Denied, "not_a_cluster_node",
+		"only nodes of a Kith cluster can use this address")
+	errPeerRecovered = entity.DefineError(entity.Conflict, "peer_recovered",
+		"the node now belongs to a recovered copy of this cluster")
+	errClusterMismatch = entity.DefineError(entity.Conflict, "cluster_mismatch",
+		"the node belongs to another cluster, because one of the two was recovered, restored or recreated; stop the outdated cluster, and rejoin its nodes with empty data directories")
+	errPeerAddressReused = entity.DefineError(entity.Conflict, "peer_address_reused",
+		"a different node now uses this address")
+	errClusterUnreachable = entity.DefineError(entity.Overloaded, "cluster_unreachable",
+		"this server cannot reach the rest of its cluster; retry with the same request_id")
+	errLeaderLost = entity.DefineError(entity.Unknown, "leader_lost",
+		"this server lost contact with its cluster, so the request may have taken effect; retry with the same request_id")
+	errLeaderReplyUnreadable = entity.DefineError(entity.Unknown, "leader_reply_unreadable",
+		"the request took effect, but this server cannot decode the leader's response")
+	errNoLeader = entity.DefineError(entity.Overloaded, "no_leader",
+		"the cluster has no leader; check kith cluster status")
+	errNotACluster = entity.DefineError(entity.Conflict, "not_a_cluster",
+		"this is a single server; run kith cluster invite to make it the first node of a cluster")
+	errLeaderChanged = entity.DefineError(entity.Unknown, "leader_changed",
+		"the leader changed during the operation; check kith cluster status, and try again")
+	errNodeBehind = entity.DefineError(entity.Overloaded, "node_behind",
+		"this server is catching up with its cluster; retry with the same request_id")
+	errSnapshotUnavailable = entity.DefineError(entity.Overloaded, "snapshot_unavailable",
+		"the node cannot send a snapshot, because its store is outdated or corrupted")
+	errInvalidPeerRequest = entity.DefineError(entity.Invalid, "invalid_peer_request",
+		"cannot decode the other node's request")
+	errPeerBadStatus = entity.DefineError(entity.Overloaded, "peer_bad_status",
+		"the other node responded with {status}")
+	errPeerFailed = entity.DefineError(entity.Internal, "peer_failed",
+		"the operation failed on another node: {detail}")
+)

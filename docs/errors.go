@@ -1,0 +1,95 @@
+package docs
+
+import (
+	"fmt"
+	"strings"
+
+	"kith/actors/entity"
+	"kith/actors/policy"
+)
+
+// errorsPage lists all declared errors, grouped by code.
+func (s *site) errorsPage() string {
+	var b markdown
+	b.line("# Error reasons\n\nEvery error has a general `code` and a specific `reason`. Each name in braces is a key of the error's `params`. " +
+		"Reasons and parameter names are stable, but messages may change. See [API requests and errors](requests.md#errors) for the format.")
+	byCode := errorsByCode()
+	for _, code := range names(byCode) {
+		b.line("\n## %s\n\n| Reason | Message |\n| --- | --- |", code)
+		for _, e := range byCode[code] {
+			b.line("| `%s` | %s |", e.Reason, cell(e.Msg))
+		}
+	}
+	return b.String()
+}
+
+func errorsByCode() map[string][]*entity.Error {
+	all := map[string][]*entity.Error{}
+	for _, e := range entity.DefinedErrors() {
+		all[e.Code.String()] = append(all[e.Code.String()], e)
+	}
+	return all
+}
+
+// methodErrors writes the errors of a method, with this server's limits in their messages.
+func (s *site) methodErrors(b *markdown, m *method) {
+	b.line("\n## Errors\n\nShared checks, such as authentication, rate limits and membership, can return [other reasons](errors.md). " +
+		"Handle an unknown reason by its [code](requests.md#errors).")
+	previous := ""
+	for _, text := range m.Refusals { // sorted by code
+		name, reason, message := splitError(text)
+		if name != previous {
+			code, _ := entity.CodeOfName(name)
+			b.line("\n### `%s` %d\n", name, code.HTTP())
+			previous = name
+		}
+		for _, key := range m.Limits {
+			value := s.value(policy.KeyOf(key))
+			if value == nil || value == 0 { // Zero often means unlimited.
+				value = "…"
+			}
+			message = strings.ReplaceAll(message, "{"+key+"}", fmt.Sprint(value))
+		}
+		b.line("- `%s`: %s", reason, prose(message))
+	}
+}
+
+// splitError parses "code reason: message", the format of errors in the facts directory.
+func splitError(text string) (code, reason, message string) {
+	code, text, _ = strings.Cut(text, " ")
+	reason, message, _ = strings.Cut(text, ": ")
+	return code, reason, message
+}
+
+// errorSummary describes the error response of a method in OpenAPI.
+func (m *method) errorSummary() string {
+	reasons := map[string]bool{}
+	for _, text := range m.Refusals {
+		_, reason, _ := splitError(text)
+		reasons[reason] = true
+	}
+	if len(reasons) == 0 {
+		return "An error."
+	}
+	return "An error. Reasons include " + codes(names(reasons)) + "."
+}
+
+// problemSchema describes the body of an HTTP error in OpenAPI. The reasons are not a closed enum,
+// because generated clients would fail to decode a reason that a newer server has added.
+func problemSchema() object {
+	var list markdown
+	var reasons []string
+	list.line("Identifies the error. Newer servers can add reasons. Names in braces are keys of `params`.\n")
+	for _, e := range entity.DefinedErrors() {
+		reasons = append(reasons, e.Reason)
+		list.line("- `%s` (%s): %s", e.Reason, e.Code, prose(e.Msg))
+	}
+	text, number := object{"type": "string"}, object{"type": "integer", "format": "int32"}
+	return described(record(object{
+		"type": text, "title": text, "status": number, "limit": number, "instance": text,
+		"code":   object{"type": "string", "enum": names(errorsByCode()), "description": "The general class of the error."},
+		"reason": object{"type": "string", "x-extensible-enum": reasons, "description": list.String()},
+		"params": object{"type": "object", "additionalProperties": text, "description": "The values in the message, by name."},
+		"detail": object{"type": "string", "description": "An English message, which may change between versions."},
+	}, "type", "title", "status", "detail", "code", "reason"), "An error, as defined by RFC 9457.")
+}

@@ -1,0 +1,9 @@
+package storage
+
+import "kith/actors/entity"
+
+// Errors that clients can receive.
+var (
+	errDataCorrupted = entity.DefineError(entity.Damaged, "data_corrupted",
+		"this data is corrupted on the server's disk; the operator has been notified")
+)
