@@ -1,4 +1,4 @@
-# `make help` lists the targets. CI runs the same ones.
+# `make help` lists the targets. CI uses the same targets.
 SHELL := /bin/bash
 MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
@@ -8,11 +8,11 @@ SCRIPTS := internal/tools/scripts
 MODULE := $(shell sed -n 's/^module //p' go.mod)
 
 # Build, lint and test use the same flags, so that they share Go's build cache. Debug information
-# is a quarter of the build time, and is only kept with DEBUG=1.
+# accounts for a quarter of the build time, so it is omitted unless DEBUG=1.
 NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -ldflags=-w
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath '-toolexec=env GOGC=400' $(if $(filter 1,$(DEBUG)),,$(NO_DEBUG))
 
-# Only tests are compiled with mutants. `make lint` runs vet.
+# Only tests are compiled with mutants. Vet is off here because `make lint` runs it.
 export TEST_FLAGS := -tags mutants -vet off -count 1 -parallel 6
 GO_TEST := go test $(TEST_FLAGS)
 
@@ -34,7 +34,7 @@ generate: ## regenerate code and the API reference from the .proto files
 web: ## rebuild web/dist from web/src
 	@$(SCRIPTS)/web
 
-check: lint check-generated ## run the static checks of the Go code
+check: lint check-generated ## run the linters and check the generated code
 
 lint: ## run gofmt, go vet and staticcheck
 	@$(SCRIPTS)/lint
@@ -49,7 +49,7 @@ feature: generate ## test one feature: ONLY=polls
 test: ## run the checks and the fast tests; do this before each commit
 	@$(SCRIPTS)/test fast
 
-test-slow: ## run the tests that the last `make test` left out
+test-slow: ## run the tests that the last `make test` skipped
 	@$(SCRIPTS)/test slow
 
 test-all: ## run everything that CI runs: test, then test-slow
@@ -61,19 +61,19 @@ nightly: ## run all Go tests under the race detector, long simulations, fuzzing 
 unit: ## run Go tests: PKG=./storage ONLY=TestPurge
 	$(GO_TEST) -timeout 30m -run '$(value ONLY)' $(or $(PKG),./...)
 
-race: ## the same under the race detector
+race: ## run Go tests with the race detector; accepts PKG and ONLY
 	$(GO_TEST) -race -timeout 4h -run '$(value ONLY)' $(or $(PKG),./...)
 
 clients: build ## test with unmodified third-party clients
 	@$(SCRIPTS)/test clients
 
-interop: build ## test with real models and other large programs, which it installs; ONLY=llama
+interop: build ## install real models and other large tools, and test against them; ONLY=llama
 	@$(SCRIPTS)/interop $(ONLY)
 
 browsers: build ## run the browser tests; ONLY="quote" selects by name
 	@$(SCRIPTS)/test browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
 
-docs: build ## run the code in the guides and the API reference
+docs: build ## test the code examples in the guides and the API reference
 	@$(SCRIPTS)/test guides
 
 screenshots: build ## take a screenshot of every screen; ONLY="poll" selects by name
@@ -90,13 +90,13 @@ cluster-faults: build ## inject faults into three real nodes under load; needs r
 	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
-soak: ## simulate four months of steady load; PERDAY=n calls a day
+soak: ## simulate four months of steady load; PERDAY=n sets the calls per day
 	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v
 
-attack: ## try to locate nearby users, and write the result to geo/ATTACK.md
+attack: ## simulate attacks on location privacy, and write the results to geo/ATTACK.md
 	@$(SCRIPTS)/attack
 
-fuzz: ## run each fuzz target for 30 s; FUZZTIME=10m
+fuzz: ## run each fuzz target for 30 seconds; FUZZTIME=10m
 	@$(SCRIPTS)/fuzz $(or $(FUZZTIME),30s)
 
 bench: build ## run the benchmarks

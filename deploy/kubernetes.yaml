@@ -1,13 +1,13 @@
-# A cluster of three nodes, for Kubernetes 1.30 or newer. README.md says what to change, and how to apply it.
+# A three-node Kith cluster for Kubernetes 1.30 or newer. See README.md for setup instructions.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: kith}
 data:
   kith.toml: |
-    # Not the root of the volume, to which Kubernetes gives others access.
+    # Use a subdirectory, because Kubernetes makes the volume's root accessible to other users.
     data_dir = "/data/kith"
     public_url = "https://chat.example.com"
-    # The addresses of the ingress, which handles TLS. Whoever has one of them can name any address as a client's.
+    # The addresses of the ingress that terminates TLS. Keep the range narrow: any host in it can spoof client IPs.
     trusted_proxies = ["10.0.0.0/8"]
 
     [listen]
@@ -21,10 +21,11 @@ data:
     listen = ":8004"
     join = ["kith-0.kith-nodes:8004", "kith-1.kith-nodes:8004", "kith-2.kith-nodes:8004"]
     secret_file = "/run/kith/cluster"
-    # Remove this line when the three are ready. With it, kith-0 founds another cluster if it loses its disk while the others are down.
+    # Remove this setting once all three nodes are ready. Otherwise, kith-0 creates a second cluster
+    # if it loses its disk while the other nodes are down.
     founder = "kith-0"
 ---
-# For the ingress: the nodes that are ready.
+# Point the ingress at this service, which routes only to ready nodes.
 apiVersion: v1
 kind: Service
 metadata: {name: kith}
@@ -32,7 +33,7 @@ spec:
   selector: {app.kubernetes.io/name: kith}
   ports: [{name: clients, port: 8000, targetPort: clients}]
 ---
-# The names by which the nodes find each other. They have to meet before any of them is ready.
+# A headless service for peer discovery. It includes unready pods, because nodes become ready only after they connect.
 apiVersion: v1
 kind: Service
 metadata: {name: kith-nodes}
@@ -57,14 +58,14 @@ metadata: {name: kith}
 spec:
   serviceName: kith-nodes
   replicas: 3
-  # One node alone is never ready, so the others must not wait for it. Upgrades still go one by one.
+  # Start pods in parallel, because a node is not ready without a quorum. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector: {matchLabels: {app.kubernetes.io/name: kith}}
   template:
     metadata: {labels: {app.kubernetes.io/name: kith}}
     spec:
-      # Otherwise there are variables such as KITH_PORT, which the server refuses as unknown settings.
+      # Service links would add environment variables such as KITH_PORT, which Kith rejects as unknown settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -72,7 +73,7 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
-        # Otherwise each start lets the group read the keys, and the server refuses them.
+        # The default policy makes the key files group-readable at every start, and Kith rejects such keys.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       affinity:
@@ -86,7 +87,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {app.kubernetes.io/name: kith}}
       initContainers:
-        # The files of a Secret belong to root. The server takes only those that nobody but itself can read.
+        # Copy the secrets, because mounted secrets belong to root and Kith requires files that only its own user can read.
         - name: secrets
           image: &image kith:latest
           command: [install, --mode=0600, /secret/cluster, /secret/metrics, /run/kith/]
@@ -109,13 +110,13 @@ spec:
             - {name: clients, containerPort: 8000}
             - {name: internal, containerPort: 8002}
             - {name: nodes, containerPort: 8004}
-          # A node answers nothing while it fetches a copy of the store. That may take six hours.
+          # Allow up to 6 hours for startup, because a node does not respond while it downloads the store.
           startupProbe: {httpGet: {path: /healthz, port: internal}, periodSeconds: 2, failureThreshold: 10800}
           livenessProbe: {httpGet: {path: /healthz, port: internal}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: internal}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2}
-          # The ingress has to forget a node before that sends its clients away.
+          # Give the ingress time to stop routing to this node before the node disconnects its clients.
           lifecycle: {preStop: {sleep: {seconds: 5}}}
-          # The server fits its caches to the limit.
+          # Kith sizes its caches from the memory limit.
           resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
           securityContext: *confined
           volumeMounts:
@@ -132,5 +133,5 @@ spec:
     - metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
-        # A node that fetches a copy needs room for two stores.
+        # Allow space for two copies of the store, which a node needs when it resyncs from a peer.
         resources: {requests: {storage: 50Gi}}

@@ -39,7 +39,7 @@ func (s *site) indexPage() string {
 			b.line("- [%s](%s.md) %s", p.Title, p.Name, p.About)
 		}
 	}
-	b.line("- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).", openAPIPath, llmsPath)
+	b.line("\n## Specifications\n\n- [OpenAPI](%s) The API specification, for client generators. For language models, see [llms.txt](%s).", openAPIPath, llmsPath)
 	for _, service := range s.services() {
 		b.line("\n## %s\n\n%s\n\n| Method | Description |\n| --- | --- |", service.Name, prose(service.About))
 		for _, m := range service.Methods {
@@ -59,7 +59,7 @@ func (s *site) llms() []byte {
 			b.line("- [%s](%s/%s.md): %s", p.Title, home, p.Name, p.About)
 		}
 	}
-	b.line("- [OpenAPI](%s): All methods and types as JSON.\n\n## Methods\n", openAPIPath)
+	b.line("\n## Specifications\n\n- [OpenAPI](%s): All methods and types as JSON.\n\n## Methods\n", openAPIPath)
 	for _, m := range s.methods {
 		b.line("- [%s](%s/%[1]s.md): %[3]s", m.Name, home, firstSentence(s.comment(m.rpc)))
 	}

@@ -62,7 +62,7 @@ func placesIn(file string) (places []string) {
 func TestGuides_AreAllServed(t *testing.T) {
 	files := Files(example("dev"))
 	for _, name := range must(fs.Glob(embedded, "*.md")) {
-		if _, body := files(home + "/" + name); body == nil {
+		if _, body := files(home + "/" + name); body == nil && name != repositoryIndex {
 			t.Errorf("%s is in no chapter", name)
 		}
 	}

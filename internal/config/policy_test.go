@@ -20,12 +20,17 @@ func valueText(key string, value any) string {
 // policyTable is the documentation of all keys.
 func policyTable() string {
 	var b strings.Builder
-	b.WriteString(`# The keys of a policy
+	b.WriteString(`# Policy reference
 
-What differs between tenants. Each begins with the values of its profile, and overrides some
-below ` + "`[tenants.NAME.policy]`" + ` in the configuration. ` + "`kith config init`" + ` prints the same as a file.
+A policy defines a tenant's limits and rules. Each tenant starts with the defaults of its
+[profile](configuration.md#choose-a-profile), and you can override any key in the configuration file:
 
-| Key | Value | From, to | What it is for |
+    [tenants.acme.policy]
+    edit_window = "24h"
+
+The Default column shows the base value, followed by any profiles that use a different value.
+
+| Key | Default | Minimum, maximum | Description |
 | --- | --- | --- | --- |
 `)
 	for _, k := range policySettings() {

@@ -94,7 +94,7 @@ func (c Config) RequireNoStrayObjects() error {
 	for _, dir := range []string{used, filepath.Join(c.DataDir, datadir.Files, datadir.Objects)} {
 		if stray := c.Files.S3.Set() || !datadir.SameFolder(dir, used); stray && datadir.HasAnyFile(dir) {
 			return fmt.Errorf("%s contains uploaded files, but files.dir or files.s3 points elsewhere; move the files there "+
-				"(see docs/operating.md)", dir)
+				"(see docs/storage.md)", dir)
 		}
 	}
 	return nil

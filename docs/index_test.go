@@ -1,0 +1,44 @@
+package docs
+
+import (
+	"flag"
+	"io/fs"
+	"os"
+	"testing"
+)
+
+var rewrite = flag.Bool("rewrite", false, "regenerate README.md")
+
+// repositoryIndex is the index for readers of the repository. A server generates its own index.
+const repositoryIndex = "README.md"
+
+const indexHeader = `<!-- Generated from chapters in docs.go: go test ./docs -run TestIndex -rewrite -->
+
+# Kith documentation
+
+To build an app, start with [the first tutorial](guide.md). To deploy Kith, see [Run a public server](operating.md).
+To work on Kith itself, read the [architecture overview](../ARCHITECTURE.md) and the [design decisions](decisions/README.md).
+
+Every Kith server serves these guides, along with an interactive reference for each API method and an OpenAPI
+specification. [Start a local server](../README.md#run-it) and open <http://127.0.0.1:8000/docs>.`
+
+func TestIndex_MatchesChapters(t *testing.T) {
+	var want markdown
+	want.line("%s", indexHeader)
+	for _, c := range newSite(example()).chapters() {
+		want.line("\n## %s\n", c.Title)
+		for _, p := range c.Pages {
+			if _, err := fs.Stat(embedded, p.Name+".md"); err == nil {
+				want.line("- [%s](%s.md): %s", p.Title, p.Name, p.About)
+			} else {
+				want.line("- [%s](http://127.0.0.1:8000%s/%s) (on a running server): %s", p.Title, home, p.Name, p.About)
+			}
+		}
+	}
+	if *rewrite {
+		check(os.WriteFile(repositoryIndex, []byte(want.String()), 0o644))
+	}
+	if string(must(os.ReadFile(repositoryIndex))) != want.String() {
+		t.Errorf("docs/%s is out of date; run go test ./docs -run TestIndex -rewrite", repositoryIndex)
+	}
+}
