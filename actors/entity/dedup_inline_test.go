@@ -205,7 +205,7 @@ func TestInlineReply_VerifyReportsUnlistedRequest(t *testing.T) {
 	lower, _ := entity.Range(one, requestTable)
 	list := entity.Key(lower).U32(uint32(w.env.Now.Unix() / (8 * 3600))).U64(0).U64(0)
 	w.commit(entity.Write{Key: list, Val: []byte{}})
-	if found, _ := w.verify(); !strings.Contains(found, "event 1 has the result of a request that is missing in the list of its stretch") {
+	if found, _ := w.verify(); !strings.Contains(found, "event 1 has the result of a request that is missing from its segment's request list") {
 		t.Errorf("found\n%s\nwhere a list is empty", found)
 	}
 }

@@ -15,7 +15,7 @@ const (
 	Conflict                 // The request conflicts with the current state, for example by reusing a request id.
 	TooLarge                 // The request exceeds a limit or quota, which the message states.
 	Expired                  // The resource has expired, or the time limit for the action has passed.
-	Exhausted                // A rate limit was exceeded. Clients can retry automatically after a short delay.
+	Exhausted                // A rate limit was exceeded. Clients retry automatically, so long-term quotas use another code.
 	Overloaded               // The server is overloaded and did not run the request. Retry with the same request id.
 	Unsupported              // The method or media type is not supported.
 	Damaged                  // Stored data is corrupt, and must be restored from a backup.

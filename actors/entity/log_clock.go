@@ -70,8 +70,9 @@ func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	return seq, at
 }
 
-// gallopBack returns a seq, at most before, from which on all has happened after a time, and which is not far above the first such one.
-// Its leaps grow until one is too far, and then halve. So the cost depends on how much has happened since, and not on the length of the log.
+// gallopBack searches backward for the point where the log crosses the time until. It returns a seq
+// slightly above that point, and at most before. The stride grows until it overshoots and then halves, so
+// the cost depends on the distance searched rather than on the log's length.
 func (v *View) gallopBack(before uint64, until int64) uint64 {
 	for from, leap := uint64(1), uint64(4*linearScanLimit); before-from > 2*linearScanLimit; leap = min(4*leap, before) {
 		to := before - min(leap, (before-from)/2)
@@ -100,10 +101,11 @@ func (v *View) eventTime(seq uint64, at int64) int64 {
 	return now
 }
 
-// correctedTime returns how late it may really have been at a time of the server, in Unix milliseconds.
+// correctedTime adjusts a timestamp for periods when the server's clock was behind. It returns the latest
+// possible real time, in Unix milliseconds.
 func (v *View) correctedTime(at int64) int64 {
 	if v.tx == nil {
-		return at // A query deletes nothing.
+		return at // Lags matter only for deletion, which queries never do.
 	}
 	for _, l := range v.tx.lags {
 		if at > l.From && at <= l.Through {
@@ -113,7 +115,8 @@ func (v *View) correctedTime(at int64) int64 {
 	return at
 }
 
-// CorrectedTime returns the time of a row, in Unix milliseconds, as EventTime does that of an event.
+// CorrectedTime adjusts a row's timestamp, in Unix milliseconds, for clock errors. The result is never
+// later than now.
 func (v *View) CorrectedTime(at int64) time.Time {
 	return time.UnixMilli(min(v.now.UnixMilli(), v.correctedTime(at)))
 }

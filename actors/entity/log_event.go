@@ -15,32 +15,32 @@ import (
 	"kith/actors/pb"
 )
 
-// An Event is one durable fact in an entity's log, or, with Seq 0, a signal.
-// It is shared by everybody who hears it and never changes.
+// An Event is a durable entry in an entity's log, or a signal if Seq is 0. It is immutable and shared by
+// all recipients.
 type Event struct {
 	Ref      Ref
-	Seq      uint64 // from 1, dense, never reused, even when a message is revoked
-	Revision uint64 // of its commit; 0 until it is durable
-	At       int64  // unix milliseconds
-	By       string // user id of the author; empty: the server
+	Seq      uint64 // starts at 1, has no gaps, and is never reused
+	Revision uint64 // commit number; 0 until the event is durable
+	At       int64  // Unix milliseconds
+	By       string // the author's user id; empty for the server
 	Type     *EventType
-	Body     proto.Message // nil: the row could not be read
+	Body     proto.Message // nil if the body could not be decoded
 
-	Audience *Audience // who hears it live; nil in pages
-	LastFor  uint64    // the number of the user for whom this is the last event of the log; 0: nobody; or Everybody
-	Stubbed  bool      // its audience hears only that there is an event: see Registry.ForAudience
+	Audience *Audience // live recipients; nil when read from the log
+	LastFor  uint64    // number of the user who receives no later events, Everybody, or 0
+	Stubbed  bool      // the audience receives only a stub; see Registry.ForAudience
 
 	header header
 }
 
-// Redaction says how much of an event is hidden from its live audience.
+// Redaction specifies how much of an event is hidden from its live audience.
 type Redaction uint8
 
 // The redactions, from weakest to strongest.
 const (
 	RedactNone   Redaction = iota
-	RedactAuthor           // it has no author, not even in the log
-	RedactToStub           // they get pb.Stub in its place, and read the log if their ReadScope allows it
+	RedactAuthor           // the author is omitted, even from the log
+	RedactToStub           // recipients get a pb.Stub, and fetch the event if their ReadScope allows
 )
 
 // ForAudience returns an event as its audience receives it.
@@ -59,25 +59,25 @@ func (r *Registry) stub(e *Event) *Event {
 	return &Event{Ref: e.Ref, Seq: e.Seq, Revision: e.Revision, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, LastFor: e.LastFor}
 }
 
-// Everybody, as the user of EmitLast, is all who hear the log. Nobody has it as their
-// number: it does not fit NumberBits.
+// Everybody can be passed to EmitLast to end the log for all recipients. It is outside the range of user
+// numbers.
 const Everybody = ^uint64(0)
 
-// IsLastFor reports whether this is the last event of the log that a user hears.
+// IsLastFor reports whether this is the last event that the user receives from the log.
 func (e *Event) IsLastFor(user uint64) bool { return e.LastFor == user || e.LastFor == Everybody }
 
-// Ordinal is how many history events there were in the log up to this event,
-// itself included.
+// Ordinal returns the number of history events up to and including this event.
 func (e *Event) Ordinal() uint64 { return e.header.ordinal }
 
-// HasAuthor reports whether the event has had an author. If By is empty all the same, they were erased.
+// HasAuthor reports whether the event was emitted with an author. If so, an empty By means that the author
+// was erased.
 func (e *Event) HasAuthor() bool { return e.By != "" || e.header.by != 0 }
 
 // Audience is the set of recipients of an event: listed users, the current subscribers of the log's
 // channel, or both. It is immutable and shared between events.
 type Audience struct {
-	Users       []uint64 // by number, sorted
-	Subscribers bool     // also every session that has the log's channel
+	Users       []uint64 // sorted user numbers
+	Subscribers bool     // includes every session subscribed to the log's channel
 }
 
 // AllSubscribers is the audience of a log that has too many members to list.
@@ -92,7 +92,7 @@ type EventType struct {
 	body    protoreflect.MessageType
 	joined  []joinedField
 	amended []amendedFields
-	after   []func(*Tx, proto.Message) error // its hooks
+	after   []func(*Tx, proto.Message) error // After hooks
 }
 
 // joinedField is an event field that is filled in at delivery with another event's body, or with
@@ -119,7 +119,7 @@ func (t *EventType) hasJoined(body proto.Message) bool {
 	return false
 }
 
-// eventTypes finds an EventType by its number or by the type of a body.
+// eventTypes indexes event types by number and by message name.
 type eventTypes struct {
 	byNumber map[uint32]*EventType
 	byName   map[protoreflect.FullName]*EventType
@@ -146,7 +146,7 @@ func newEventTypes(types *protoregistry.Types) (*eventTypes, error) {
 			errs = append(errs, fmt.Errorf("event %s has no class", d.Name()))
 		}
 		if hasMap(d) {
-			errs = append(errs, fmt.Errorf("event %s has a map, which has no order of bytes", d.FullName()))
+			errs = append(errs, fmt.Errorf("event %s has a map, which has no deterministic encoding", d.FullName()))
 		}
 		errs = append(errs, t.link(d)...)
 		all.byNumber[t.Number], all.byName[d.FullName()] = t, t
@@ -154,7 +154,7 @@ func newEventTypes(types *protoregistry.Types) (*eventTypes, error) {
 	return all, errors.Join(append(errs, taken.clashes("event", eventBlock)...)...)
 }
 
-// link finds the fields that are read from, or written by, other events.
+// link resolves the (joined) and (wrote) options of the event's fields.
 func (t *EventType) link(d protoreflect.MessageDescriptor) (errs []error) {
 	for i := range d.Fields().Len() {
 		f := d.Fields().Get(i)
@@ -175,7 +175,7 @@ func (t *EventType) link(d protoreflect.MessageDescriptor) (errs []error) {
 			l.fields = append(l.fields, d.Fields().ByName(protoreflect.Name(name)))
 		}
 		if f.Kind() != protoreflect.Uint64Kind || slices.Contains(l.fields, nil) {
-			errs = append(errs, fmt.Errorf("event %s: %s must be a uint64 that names fields which there are", d.FullName(), f.Name()))
+			errs = append(errs, fmt.Errorf("event %s: %s must be a uint64 that names existing fields", d.FullName(), f.Name()))
 			continue
 		}
 		t.amended = append(t.amended, l)
@@ -195,53 +195,53 @@ func (ts *eventTypes) of(body proto.Message) *EventType {
 	return t
 }
 
-// An event row is
+// eventFormat is the version of the event row layout:
 //
-//	format(1) revision(8, little endian) header body [answer]
+//	format(1) revision(8, little endian) header body [inline reply]
 //
-// The header is in clear, the body may be sealed by the key that the header
-// names. Seq is in the key. The last event of a command may say what was answered:
+// The seq is in the row's key. The header is plaintext, and can name a key that encrypts the body. A
+// command's last event can end with an inline reply:
 //
-//	reply request(4) word(8) length of the reply(1)
+//	reply requestHash(4) fingerprint(8) replyLength(1)
 const eventFormat = 2
 
-// hasReplyFlag is a bit in the byte of the class: the row ends with an answer.
+// hasReplyFlag is set in the class byte if the row ends with an inline reply.
 const hasReplyFlag = 0x80
 
-// classOffset is where that byte is.
+// classOffset is the offset of the class byte in an event row.
 const classOffset = 9
 
-// ClassOf is the class of the event in a row of a log.
+// ClassOf returns the class of an encoded event row.
 func ClassOf(row []byte) pb.Class { return pb.Class(row[classOffset] &^ hasReplyFlag) }
 
-// TimeOf is the time of the event in a row of a log.
+// TimeOf returns the timestamp of an encoded event row.
 func TimeOf(key, row []byte) (time.Time, error) {
 	h, _, err := parseEvent(binary.BigEndian.Uint64(key[len(key)-8:]), row)
 	return time.UnixMilli(h.at), err
 }
 
-// replyTrailerBytes is what an answer takes beside the reply.
+// replyTrailerBytes is the size of the fixed fields that follow an inline reply.
 const replyTrailerBytes = 4 + 8 + 1
 
-// header is what an event row says in clear.
+// header is the plaintext metadata of an event row.
 type header struct {
 	class   pb.Class
-	number  uint32 // of the EventType
-	ordinal uint64 // how many history events there were, this one included
-	prev    uint64 // seq of the history event before this event; 0: none
-	at      int64  // unix milliseconds
-	by      uint32 // the author's number in this entity's member table; 0: the server
-	keyID   uint64 // 0: the body is plain
+	number  uint32 // EventType.Number
+	ordinal uint64 // number of history events up to and including this one
+	prev    uint64 // seq of the previous history event, or 0
+	at      int64  // Unix milliseconds
+	by      uint32 // the author's member number; 0 for the server
+	keyID   uint64 // 0 if the body is not encrypted
 }
 
 // inlineReply is a command's reply, stored in the row of its last event for retries.
 type inlineReply struct {
-	fingerprint uint64 // of the request's key
+	fingerprint uint64 // see requestKey.fingerprint
 	request     uint32 // hash of the canonical request
 	reply       []byte
 }
 
-// revisionOffset is where a revision lies in the value of a row that has one.
+// revisionOffset is the offset of the revision in a row's value.
 const revisionOffset = 1
 
 // PutRevision fills in the revision of a write with HasRevision.
@@ -251,24 +251,24 @@ func PutRevision(val []byte, revision uint64) {
 
 func getRevision(val []byte) uint64 { return binary.LittleEndian.Uint64(val[revisionOffset:]) }
 
-// maxHeaderBytes bounds the header with format and revision: 9 fixed bytes, a
-// class and six varints of at most 10 bytes. What it does not need an answer has.
+// maxHeaderBytes is the largest size of an event row without its body: format, revision, class and six
+// varints. The unused capacity leaves room for an inline reply.
 const maxHeaderBytes = 9 + 1 + 6*binary.MaxVarintLen64
 
-// appendEvent appends an event row, but for its revision, which is zero.
+// appendEvent appends an event row with a zero revision.
 func appendEvent(b []byte, seq uint64, h *header, body Message) ([]byte, error) {
 	b = append(b, eventFormat, 0, 0, 0, 0, 0, 0, 0, 0)
 	b = append(b, byte(h.class))
 	b = binary.AppendUvarint(b, uint64(h.number))
 	b = binary.AppendUvarint(b, h.ordinal)
-	b = binary.AppendUvarint(b, seq-h.prev) // A distance: one byte as a rule.
+	b = binary.AppendUvarint(b, seq-h.prev) // The delta usually fits in one byte.
 	b = binary.AppendUvarint(b, uint64(h.at))
 	b = binary.AppendUvarint(b, uint64(h.by))
 	b = binary.AppendUvarint(b, h.keyID)
 	return appendMessage(b, body)
 }
 
-// appendReply ends an event row with an answer.
+// appendReply appends an inline reply to an event row.
 func appendReply(row []byte, fingerprint uint64, request uint32, reply Message) []byte {
 	start := len(row)
 	row, err := appendMessage(row, reply)
@@ -278,14 +278,14 @@ func appendReply(row []byte, fingerprint uint64, request uint32, reply Message) 
 	return appendReplyTrailer(row, len(row)-start, fingerprint, request)
 }
 
-// appendReplyTrailer ends an answer whose reply has n bytes.
+// appendReplyTrailer appends the trailer for an n-byte inline reply, and sets hasReplyFlag.
 func appendReplyTrailer(row []byte, n int, fingerprint uint64, request uint32) []byte {
 	row[classOffset] |= hasReplyFlag
 	row = binary.LittleEndian.AppendUint32(row, request)
 	return append(binary.LittleEndian.AppendUint64(row, fingerprint), byte(n))
 }
 
-// parseInlineReply reads the answer at the end of an event row, if there is one.
+// parseInlineReply returns the inline reply of an event row, if it has one.
 func parseInlineReply(row []byte) (a inlineReply, ok bool) {
 	if len(row) < classOffset+1+replyTrailerBytes || row[classOffset]&hasReplyFlag == 0 {
 		return a, false
@@ -300,7 +300,7 @@ func parseInlineReply(row []byte) (a inlineReply, ok bool) {
 	return a, true
 }
 
-// appendMessage appends the bytes of a message, without a slice of their own.
+// appendMessage encodes m directly onto the end of b.
 func appendMessage(b []byte, m Message) ([]byte, error) {
 	start, n := len(b), m.SizeVT()
 	b = slices.Grow(b, n)[:start+n]
@@ -308,10 +308,10 @@ func appendMessage(b []byte, m Message) ([]byte, error) {
 	return b, err
 }
 
-var errEventRow = errors.New("an event row is damaged or of a newer format")
+var errEventRow = errors.New("event row is corrupt or has a newer format")
 
-// parseEvent splits an event row, but for its revision and its answer. A row has one
-// encoding: what appendEvent would not have written is damaged.
+// parseEvent returns the header and encoded body of an event row. It treats any non-canonical encoding as
+// corruption.
 func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 	if len(val) <= classOffset || val[0] != eventFormat {
 		return h, nil, errEventRow
@@ -342,12 +342,12 @@ func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 	return h, rest, nil
 }
 
-// Signal makes a signal that comes from the gateway, and from no Step.
+// Signal creates a signal outside of a Step, for the gateway to send.
 func (r *Registry) Signal(ref Ref, at time.Time, body Message) *Event {
 	return &Event{Ref: ref, At: at.UnixMilli(), Type: r.events.of(body), Body: body}
 }
 
-// hole makes the event that stands for a range which a viewer may not see.
+// hole creates the placeholder event for a hidden range.
 func (r *Registry) hole(ref Ref, from, through uint64) *Event {
 	body := &pb.Hole{From: from, Through: through}
 	return &Event{Ref: ref, Seq: through, Type: r.events.of(body), Body: body}

@@ -5,15 +5,15 @@ import "kith/actors/policy"
 // Subscription is a log, other than the user's own, whose events the user receives.
 type Subscription struct {
 	Ref     Ref
-	JoinSeq uint64 // seq of the event in their own log that says they joined
+	JoinSeq uint64 // seq of the join event in the user's own log
 }
 
-// Subscriptions returns the other logs whose events a viewer receives, up to the limit of queries
-// of one request. more means that there are others.
+// Subscriptions returns up to QueryAsks logs that the viewer receives in addition to their own. more
+// reports whether the list is incomplete.
 func (r *Registry) Subscriptions(rows Reader, viewer Caller, pol *policy.Policy) (all []Subscription, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
-			more, fault = true, page.Fault // all has those that were read before.
+			more, fault = true, page.Fault // Return the partial list.
 		}
 	}()
 	v := r.query(rows, viewer.Ref(), viewer, pol)
@@ -34,8 +34,8 @@ func (r *Registry) Subscriptions(rows Reader, viewer Caller, pol *policy.Policy)
 type LogState struct {
 	Seq           uint64 // of the last event
 	Revision      uint64 // of the last event
-	Epoch         string // as in a Position
-	PushToMembers bool   // as in a Position
+	Epoch         string // see Position.Epoch
+	PushToMembers bool   // see Position.PushToMembers
 }
 
 // LogState reads the state of a log.
@@ -51,12 +51,12 @@ func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnatio
 	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), Epoch: v.epochOf(incarnation, origin.GetRevision()), PushToMembers: v.pushToMembers()}, nil
 }
 
-// Position returns the position of a viewer who receives the events and has missed none.
+// Position returns the position of a subscriber who is fully caught up.
 func (s LogState) Position(f Subscription) Position {
 	return Position{Ref: f.Ref, Head: s.Seq, Floor: s.Seq + 1, Epoch: s.Epoch, Revision: s.Revision, PushToMembers: s.PushToMembers, JoinSeq: f.JoinSeq}
 }
 
-// lastRevision returns the revision of the last event of the log, or 0. It is for queries.
+// lastRevision returns the revision of the log's last event, or 0. Only queries may call it.
 func (v *View) lastRevision() uint64 {
 	if last := v.readLast(); last.head.Seq != 0 {
 		return last.last.revision()
@@ -72,23 +72,23 @@ func (v *View) pushToMembers() bool {
 // InitialPositions holds the log positions sent to a connecting device: the user's own log, the
 // requested logs, and the most recent conversations.
 type InitialPositions struct {
-	Positions []Position // the user's own log first, then by their latest events
-	More      bool       // the user is in more conversations
+	Positions []Position // the user's own log first, then ordered by latest event
+	More      bool       // some of the user's conversations were omitted
 }
 
 // A Position is the state of a log for one viewer, in the durable view.
 type Position struct {
 	Ref           Ref
-	Head          uint64 // seq of the last event that the viewer may see; 0: none
-	Floor         uint64 // a viewer whose last event is before Floor-1 has missed events that are deleted
+	Head          uint64 // seq of the last event that the viewer may see, or 0
+	Floor         uint64 // recovery is impossible from a seq below Floor-1
 	Epoch         string // seqs of different epochs cannot be compared
 	Ended         bool   // the viewer has left and will get no event after Head
 	Revision      uint64 // of the last event of the log
 	PushToMembers bool   // events are sent to all members, and not only to subscribers
-	Since         uint64 // the last seq when the viewer joined; 0: at the beginning
-	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in an InitialPositions
-	Err           *Error // NotFound: there is no such log, or the viewer may not know of it
+	Since         uint64 // the log's head when the viewer joined; 0 if they joined at the start
+	JoinSeq       uint64 // seq of the join event in the viewer's own log; set only in InitialPositions
+	Err           *Error // NotFound if the log does not exist or is hidden from the viewer
 	Fault         error  // the cause of an internal Err, for the server's log
 
-	RoomAccess *RoomAccess // only of a room
+	RoomAccess *RoomAccess // set only for rooms
 }

@@ -1,13 +1,12 @@
 package entity
 
-// These queries run for every conversation in a list. They only read the headers of events,
-// and decode no bodies.
+// The searches in this file run for every conversation in a chat list, so they decode only event headers.
 
-// LastBy finds the last message of a member after a seq, up to an ordinal. seq is 0 if there
-// is none.
+// LastBy returns a member's last message whose seq is greater than after and whose ordinal is at most
+// through. seq is 0 if there is none.
 func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64) {
 	if number == 0 {
-		return 0, 0 // That is the server.
+		return 0, 0 // Author 0 is the server.
 	}
 	if head := v.Head(); head.Ordinal <= through { // Search from the end: active members have written recently.
 		v.messagesBefore(head.Seq+1, func(row eventRow, h header) bool {
@@ -27,9 +26,9 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 	return seq, ordinal
 }
 
-// LastCommitted finds the last event up to a seq whose revision is at most until, and returns
-// its seq and revision, or 0 if there is none. Revisions increase with seqs. It is only for
-// queries, because commands see no revisions.
+// LastCommitted returns the seq and revision of the last event with seq <= through and revision <= until,
+// or zeros if there is none. It relies on revisions increasing with seqs. Only queries may call it,
+// because commands cannot see revisions.
 func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	first := func(row eventRow) bool {
 		seq, revision = row.seq, row.revision()
@@ -39,7 +38,7 @@ func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	if seq == 0 || revision <= until {
 		return seq, revision
 	}
-	low, lowRevision, high := uint64(0), uint64(0), seq // The revision at low is at most until, that at high is larger.
+	low, lowRevision, high := uint64(0), uint64(0), seq // Invariant: revision(low) <= until < revision(high).
 	for low+1 < high {
 		middle := low + (high-low)/2
 		seq = 0
@@ -53,10 +52,9 @@ func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	return low, lowRevision
 }
 
-// FirstSince returns a seq that divides the log at a time: all events below it are older,
-// and all others are not. The log may have no event at this seq. If the server's clock was
-// ever wrong, times do not always rise with seqs, and there may be several such places in the
-// log. The function then returns one of them.
+// FirstSince returns the seq that separates events older than at (Unix milliseconds) from the rest. There
+// may be no event with that exact seq. If a clock error left timestamps out of order, it returns any one
+// such boundary.
 func (v *View) FirstSince(at int64) uint64 {
 	from, through := uint64(1), v.Head().Seq
 	for from <= through {
@@ -77,11 +75,12 @@ func (v *View) FirstSince(at int64) uint64 {
 	return from
 }
 
-// ScanRawMessages yields the messages before a seq, newest first, with the number of their author. It looks up no names and decodes
-// nothing, so it is the way to read many messages. A body is only valid until yield returns, and says nothing about who may see it.
+// ScanRawMessages yields the messages before a seq, newest first, with their author numbers and encoded
+// bodies. It is the fastest way to read many messages. It does not check visibility, and body is valid
+// only until yield returns.
 func (v *View) ScanRawMessages(before uint64, yield func(seq uint64, author uint32, body []byte) bool) {
 	v.messagesBefore(before, func(row eventRow, h header) bool {
-		_, body, _ := parseEvent(row.seq, row.val) // It has been parsed once.
+		_, body, _ := parseEvent(row.seq, row.val) // messagesBefore already validated the row.
 		return yield(row.seq, h.by, body)
 	})
 }

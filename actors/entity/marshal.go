@@ -6,8 +6,8 @@ import (
 	"kith/actors/pb"
 )
 
-// Calls and events can be encoded, to send them to another server. Only Call.Canceled is not
-// encoded, because it has a meaning only in this process.
+// This file encodes calls and events for transfer between nodes. Call.Canceled is local to a process, and
+// is not encoded.
 
 func encodeRef(r Ref) *pb.PeerRef {
 	return &pb.PeerRef{Tenant: uint32(r.Tenant), Kind: r.Kind, Id: r.ID}

@@ -12,26 +12,25 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Memory has what a loaded entity keeps between Steps: the head of its log, rows that it
-// has read, and the rows that it has written and that are not durable yet. Only the Steps of
-// the entity read it, and only one goroutine may use it at a time.
+// A Memory is a loaded entity's state between Steps: its log head, cached rows, and writes that are not
+// yet durable. Only the entity's Steps read it. It is not safe for concurrent use.
 type Memory struct {
 	ref    Ref
 	open   func() (Reader, func()) // opens a durable view; the function closes it
 	loaded bool
 
 	head    Head
-	version uint64 // Steps that wrote something
+	version uint64 // number of Steps that produced writes
 	durable uint64 // the version up to which writes are durable
 
-	rows         map[string]*slot // cached and pending rows; val nil: the row does not exist
-	bytes        int              // of the rows, with slotBytes for each
+	rows         map[string]*slot // cached and pending rows; a nil val marks a missing row
+	bytes        int              // size of rows, including slotBytes each
 	pending      []pendingRow     // rows of Steps that are not durable, oldest first
 	events       []eventRow       // event rows that are not durable, sorted by seq
-	unsaved      int              // bytes of these
+	unsaved      int              // total bytes in events
 	rangeDeletes []rangeDelete    // deletions that are not durable, oldest first
 
-	sweepAt int64 // when the next sweep is due, in Unix milliseconds; 0: unknown
+	sweepAt int64 // time of the next sweep, in Unix milliseconds; 0 if unknown
 
 	requests dedupCache
 
@@ -39,7 +38,7 @@ type Memory struct {
 	derivedFrom map[uint32][]any
 
 	reader  Reader        // the durable view; nil until a Step needs it
-	done    func()        // closes it
+	done    func()        // closes reader
 	scratch []byte        // reused for keys and requests
 	extra   []Write       // reused for the kernel's own writes
 	Mutant  mutant.Switch // for tests
@@ -50,27 +49,26 @@ type pendingRow struct {
 	key     string
 }
 
-// maxMemoryBytes bounds the rows that an entity keeps between Steps, except those that are
-// not durable. It is enough for 500 members.
+// maxMemoryBytes limits an entity's row cache, and is enough for 500 members. Pending rows are never
+// evicted.
 const maxMemoryBytes = 256 << 10
 
-// slotBytes is the memory of a row in addition to its key and value. Missing rows are cached
-// and counted, too, so that requests for many of them cannot fill the memory.
+// slotBytes is the overhead per cached row. It also applies to cached misses, so that lookups of missing
+// rows cannot exhaust memory.
 const slotBytes = 128
 
-// rowCopies is how often a row is in memory: as it is stored, decoded, and in what is derived from it.
+// rowCopies estimates the copies of each row in memory: encoded, decoded and derived.
 const rowCopies = 3
 
-// maxScratchBytes and maxExtra bound the buffers that are kept for the next Step. They are
-// enough for a message; larger ones are freed.
+// maxScratchBytes and maxExtra limit the size of buffers reused between Steps. They are large enough to
+// send a message.
 const (
 	maxScratchBytes = 1 << 10
 	maxExtra        = 4
 )
 
-// NewMemory returns the memory of an entity that has just been loaded. open opens a durable
-// view and returns a function that closes it. Steps open one only if they need it, and close
-// it at their end.
+// NewMemory returns an empty Memory for an entity. open must return a durable view and a function that
+// closes it. Each Step opens a view on demand, and closes it before returning.
 func NewMemory(ref Ref, open func() (Reader, func())) *Memory {
 	m := &Memory{ref: ref, open: open}
 	m.dropCachedRows()
@@ -89,13 +87,12 @@ func (m *Memory) Pending() bool { return m.durable < m.version }
 // Empty reports whether the entity does not exist: it has no events and no pending writes.
 func (m *Memory) Empty() bool { return m.head.Seq == 0 && !m.Pending() }
 
-// Bytes returns about how much memory the entity's rows, events and requests take.
+// Bytes estimates the memory used by the entity's rows, events and requests.
 func (m *Memory) Bytes() int {
 	return rowCopies*m.bytes + m.unsaved + m.requests.bytes() + m.requests.replies.bytes()
 }
 
-// MarkDurable notes that all writes up to a version are durable, so that a durable view that is
-// opened from now on contains them.
+// MarkDurable records that all writes up to version are visible in newly opened durable views.
 func (m *Memory) MarkDurable(version uint64) {
 	if version <= m.durable {
 		return
@@ -115,7 +112,7 @@ func (m *Memory) MarkDurable(version uint64) {
 	m.rangeDeletes = slices.Delete(m.rangeDeletes, 0, done)
 }
 
-// trim empties the memory if it is too large. Rows that are not durable stay.
+// trim drops any cache that exceeds its limit. Pending rows are kept.
 func (m *Memory) trim() {
 	if m.bytes > maxMemoryBytes && len(m.rows) > len(m.pending) {
 		m.DropCache()
@@ -123,8 +120,8 @@ func (m *Memory) trim() {
 	m.requests.trim()
 }
 
-// DropCache drops everything that can be read again. It is also called after a panic, because a
-// feature may have left decoded rows half modified.
+// DropCache discards all state that can be reloaded. It also runs after a panic, which may have left
+// decoded rows partly modified.
 func (m *Memory) DropCache() {
 	keep := m.rows
 	m.dropCachedRows()
@@ -160,7 +157,7 @@ func (m *Memory) closeView() {
 	}
 }
 
-// load reads the head of the log, once, and for this Step the rows that come after it.
+// load reads the log head on first use, and prefetches the entity's other rows for the current Step.
 func (m *Memory) load() error {
 	if m.loaded {
 		return nil
@@ -201,8 +198,8 @@ func (m *Memory) cacheRow(key string, s *slot) {
 	m.bytes += len(key) + len(s.val) + slotBytes
 }
 
-// scanOverlay scans the durable rows, replaced by the pending ones and by those in over, and
-// without those that the Step has deleted.
+// scanOverlay scans the durable rows, overlaid with pending writes and then with the current Step's writes
+// (over) and range deletes.
 func (m *Memory) scanOverlay(lower, upper []byte, reverse bool, over map[string]*slot, rangeDeletes []rangeDelete, yield func([]byte, *slot) bool) {
 	for _, p := range m.pending {
 		if _, ok := over[p.key]; !ok && inRange(p.key, lower, upper) && !inRangeDeletes(rangeDeletes, []byte(p.key)) {
@@ -223,8 +220,8 @@ func (m *Memory) scanOverlay(lower, upper []byte, reverse bool, over map[string]
 	})
 }
 
-// mergeRows scans the rows of a view, without those in range deletes, and replaced by those in over.
-// Values from the view are valid only until yield returns.
+// mergeRows scans view, skipping rangeDeletes and overlaying the rows in over. Values from the view are
+// valid only until yield returns.
 func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*slot, rangeDeletes []rangeDelete, yield func([]byte, *slot) bool) {
 	keys := slices.Collect(maps.Keys(over))
 	order := strings.Compare
@@ -242,9 +239,9 @@ func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*
 			keys = keys[1:]
 		}
 		if len(keys) > 0 && keys[0] == string(key) || inRangeDeletes(rangeDeletes, key) {
-			return true // It is replaced, and yielded above, or deleted.
+			return true // The row is overwritten or deleted.
 		}
-		if val == nil { // The store may return that for an empty row, and a slot without a value is a row that does not exist.
+		if val == nil { // The store can return nil for an empty row, but in a slot nil means missing.
 			val = []byte{}
 		}
 		stopped = !yield(key, &slot{val: val})
@@ -280,7 +277,7 @@ func (m *Memory) row(seq uint64) eventRow {
 	return eventRow{seq: seq, val: val}
 }
 
-// findEvent returns where an event is among the pending ones, or would be.
+// findEvent returns the index or insertion point of seq in m.events.
 func (m *Memory) findEvent(seq uint64) (at int, ok bool) {
 	return sort.Find(len(m.events), func(i int) int { return cmp.Compare(seq, m.events[i].seq) })
 }
@@ -296,7 +293,7 @@ func (m *Memory) addPendingEvent(l eventRow) {
 	}
 }
 
-// dropEvents removes some of the pending events.
+// dropEvents removes the pending events for which gone returns true.
 func (m *Memory) dropEvents(gone func(eventRow) bool) {
 	m.events = slices.DeleteFunc(m.events, func(l eventRow) bool {
 		if !gone(l) {
@@ -351,17 +348,16 @@ func (m *Memory) applyWrites(tx *Tx, extra []Write) []Write {
 	return append(append(writes, tx.index...), extra...)
 }
 
-// originRow returns the row that has the revision of the log's first commit. Its value is a
-// pb.Origin: the tag of a fixed64 and the eight bytes of the revision.
+// originRow returns the write that records the revision of the log's first commit. The value is a
+// hand-encoded pb.Origin: a fixed64 tag and 8 bytes for the revision.
 func (m *Memory) originRow() Write {
 	val := make([]byte, 9)
 	val[0] = 1<<3 | 1
 	return Write{Key: rowKey(nil, m.ref, origins.num, nil), Val: val, HasRevision: true}
 }
 
-// CheckFrozen returns an error if a row in memory was modified after it was read or put, and
-// so differs from the stored one. It encodes every row, so only the simulation calls it,
-// after each Step.
+// CheckFrozen returns an error if a cached row was modified in place. It re-encodes every row, so only the
+// simulation calls it.
 func (m *Memory) CheckFrozen() error {
 	for _, s := range m.rows {
 		if s.msg == nil {
@@ -376,8 +372,8 @@ func (m *Memory) CheckFrozen() error {
 			stored = stored[revisionBytes:]
 		}
 		if !bytes.Equal(val, stored) {
-			return fmt.Errorf("a row of %s was modified in memory; rows from Get and Scan, and those given to Put, must not be. "+
-				"It is {%v}, and stored is %x", s.msg.ProtoReflect().Descriptor().Name(), s.msg, s.val)
+			return fmt.Errorf("a row of %s was modified in memory; rows returned by Get or Scan, or passed to Put, are immutable. "+
+				"In memory: {%v}; stored: %x", s.msg.ProtoReflect().Descriptor().Name(), s.msg, s.val)
 		}
 	}
 	return nil

@@ -9,11 +9,11 @@ import (
 // Mutant reports whether a mutant is active in this Step. See package mutant.
 func (tx *Tx) Mutant(id mutant.ID) bool { return mutant.Enabled && tx.memory.Mutant.Is(id) }
 
-// QueryMutant is Tx.Mutant for the mutants of queries.
+// QueryMutant is like Tx.Mutant, but for queries.
 func QueryMutant(v Viewer, id mutant.ID) bool { return mutant.Enabled && v.view().reg.Mutant.Is(id) }
 
-// watched reports whether the conversation was large before or after this Step. Then
-// mutant.MemberDropped keeps the values that were derived from its members.
+// watched reports whether the conversation was large before or after this Step. In that case,
+// mutant.MemberDropped skips the invalidation of derived values.
 func (tx *Tx) watched() bool {
 	before := slices.ContainsFunc(tx.events, func(e *Event) bool { return e.Audience.Subscribers })
 	return before || tx.reg.kinds[tx.ref.Kind].Audience(tx).Subscribers

@@ -13,10 +13,10 @@ import (
 // the maximum size of a frame.
 const MaxPageBytes = 96 << 10
 
-// EncodedSize returns the size of a message as protobuf, plus what JSON needs to escape these bytes. That
-// also counts most tags and lengths, which makes up for the names of the fields.
+// EncodedSize returns a message's protobuf size plus the overhead of escaping those bytes in JSON. Most
+// tag and length bytes count as escaped, which approximates the cost of JSON field names.
 func EncodedSize(m Message) int {
-	if e, ok := m.(*pb.Event); ok { // It is encoded already.
+	if e, ok := m.(*pb.Event); ok { // The body is already encoded.
 		return e.SizeVT() + escapes(e.Body)
 	}
 	encoded, err := m.MarshalVT()
@@ -26,7 +26,7 @@ func EncodedSize(m Message) int {
 	return len(encoded) + escapes(encoded)
 }
 
-// MaxEscape is the largest EncodedSize of a byte.
+// MaxEscape is the most that a single byte can add to EncodedSize.
 const MaxEscape = len(`\u0000`)
 
 func escapes(encoded []byte) (more int) {
@@ -44,9 +44,8 @@ func escapes(encoded []byte) (more int) {
 	return more
 }
 
-// ParsePage reads the cursor and the limit of a request for a page of a list. It returns the
-// number after which the page begins (0: at the beginning) and the largest number of items.
-// The list must be sorted by numbers, none of which is 0.
+// ParsePage parses the cursor and limit of a list request. It returns the sort key to resume after (0 for
+// the first page) and the page size, or ErrInvalidCursor. The list must be sorted by nonzero integers.
 func ParsePage(v Viewer, cursor string, limit uint32) (after uint64, items int, err error) {
 	items = PageItems.Of(v)
 	if limit != 0 {
@@ -55,14 +54,14 @@ func ParsePage(v Viewer, cursor string, limit uint32) (after uint64, items int, 
 	if cursor == "" {
 		return 0, items, nil
 	}
-	last, err := strconv.ParseUint(cursor, 36, 63) // So that 1 can be added.
+	last, err := strconv.ParseUint(cursor, 36, 63) // 63 bits, so that adding 1 cannot overflow.
 	if err != nil || Cursor(last) != cursor {
 		return 0, 0, ErrInvalidCursor
 	}
 	return last, items, nil
 }
 
-// Cursor returns the cursor for the page after the item with a number.
+// Cursor returns the cursor that resumes a list after the sort key last.
 func Cursor(last uint64) string { return strconv.FormatUint(last, 36) }
 
 // JoinCursor returns a cursor that consists of several numbers.
@@ -74,7 +73,7 @@ func JoinCursor(numbers ...uint64) string {
 	return strings.Join(parts, ".")
 }
 
-// SplitCursor returns the numbers of such a cursor, and whether it has as many as it should.
+// SplitCursor is the inverse of JoinCursor. It returns false unless s encodes exactly count numbers.
 func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
 	for part := range strings.SplitSeq(s, ".") {
 		n, err := strconv.ParseUint(part, 36, 64)
@@ -86,8 +85,8 @@ func SplitCursor(s string, count int) (numbers []uint64, ok bool) {
 	return numbers, len(numbers) == count && JoinCursor(numbers...) == s
 }
 
-// TakePage returns the first rows, up to a limit and to MaxPageBytes, and the cursor for the next
-// page; empty: there is none. number returns the number of a row by which the list is sorted.
+// TakePage collects up to limit rows or MaxPageBytes. It returns them with the next cursor, which is empty
+// on the last page. number returns a row's sort key.
 func TakePage[K any, M Message](rows iter.Seq2[K, M], limit int, number func(K) uint64) (page []M, cursor string) {
 	last, weight := uint64(0), 0
 	for key, row := range rows {

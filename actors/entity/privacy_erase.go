@@ -11,21 +11,20 @@ import (
 	"kith/actors/pb"
 )
 
-// Every table says in its .proto file whose rows it has and what happens to them when that person
-// is erased. Here it happens, for all tables.
+// This file implements user erasure for all tables. Each table's .proto declaration specifies which user a
+// row is about, and whether erasure deletes it.
 
 const (
-	// eraseBatchRows is the number of rows that one Step of an erasure looks at, so that other calls
-	// can run in between.
+	// eraseBatchRows limits the rows that one erasure Step examines, so that other calls can run between
+	// batches.
 	eraseBatchRows = 500
-	// keptFrom and keptThrough are the tables that stay when an entity is emptied: they number the
-	// tells of the entity and note those that it has received, so that each still takes effect once.
+	// keptFrom and keptThrough delimit the tables that survive EraseAll. They hold the outbox counter and
+	// the inbox positions, which exactly-once delivery of tells depends on.
 	keptFrom, keptThrough = 0x04, 0x05
 )
 
-// EraseAll deletes all rows of this entity, with its log. If it returns true, there are many timers,
-// and it must be called again in another Step. What the Step writes afterwards stays, and is done
-// by nobody.
+// EraseAll deletes the entity's rows and log. It returns true if too many timers remain, and must then be
+// called again in another Step. Later writes in the same Step are kept, and have no caller.
 func (tx *Tx) EraseAll() (more bool) {
 	left := eraseBatchRows
 	for name := range timers.Scan(tx, nil) {
@@ -41,20 +40,20 @@ func (tx *Tx) EraseAll() (more bool) {
 	tx.deleteRange(all, tableKey(slices.Clone(all), keptFrom))
 	tx.deleteRange(tableKey(slices.Clone(all), keptThrough+1), prefixEnd(all))
 	deadLetterPrefix := append(systemPrefix(tx.ref.Shard(), deadLetters.num), Key(nil).Entity(tx.ref.key())...)
-	tx.index = append(tx.index, Write{Key: deadLetterPrefix, End: prefixEnd(deadLetterPrefix)}) // Nothing is replayed for them.
+	tx.index = append(tx.index, Write{Key: deadLetterPrefix, End: prefixEnd(deadLetterPrefix)}) // Prevent replays for the erased entity.
 	tx.head, tx.emptied = Head{}, true
 	tx.caller = Caller{Tenant: tx.ref.Tenant}
 	return false
 }
 
-// A Person is a user as other entities know them.
+// A Person identifies a user in another entity's rows.
 type Person struct {
 	User   uint64 // user number
-	Member uint32 // their number as a member of this conversation; 0: none
+	Member uint32 // member number in this conversation, or 0
 }
 
-// ErasePerson deletes the rows of this entity that are about a person, beginning after a position.
-// If there is much to look at, it returns where the next Step has to go on; nil: it is done.
+// ErasePerson deletes a batch of this entity's rows about a user, resuming after the cursor last. It
+// returns the cursor for the next Step, or nil when finished.
 func (tx *Tx) ErasePerson(p Person, last []byte) (next []byte) {
 	e := eraser{tx, p, eraseBatchRows}
 	if len(last) == 0 {
@@ -82,15 +81,15 @@ func (tx *Tx) ErasePerson(p Person, last []byte) (next []byte) {
 	return nil
 }
 
-// An eraser deletes what an entity has about a person.
+// An eraser holds the state of one call to ErasePerson.
 type eraser struct {
 	*Tx
 	person Person
-	left   int // rows that this Step may still look at
+	left   int // rows remaining in this batch
 }
 
-// eraseByKey deletes the rows of a table whose keys name the person, from a key on. It returns the last
-// key that it has looked at if it has to stop.
+// eraseByKey deletes a table's rows whose keys identify the user, starting at from. It returns a cursor if
+// the batch limit is reached.
 func (e *eraser) eraseByKey(number uint32, parts []pb.Table_Part, from Key) (last Key) {
 	i := slices.IndexFunc(parts, func(p pb.Table_Part) bool { return p == pb.Table_USER || p == pb.Table_MEMBER })
 	who := Key(nil).U64(e.person.User)
@@ -104,7 +103,7 @@ func (e *eraser) eraseByKey(number uint32, parts []pb.Table_Part, from Key) (las
 		e.delete(number, who)
 		return nil
 	}
-	for { // Each turn handles the rows that have the same parts before the person.
+	for { // Each iteration handles one value of the key parts that precede the user.
 		before, ok := e.first(number, from)
 		if !ok {
 			return nil
@@ -124,7 +123,7 @@ func (e *eraser) eraseByKey(number uint32, parts []pb.Table_Part, from Key) (las
 	}
 }
 
-// first returns the first key of a table from a key on.
+// first returns a table's first key at or after from.
 func (e *eraser) first(number uint32, from Key) (key Key, ok bool) {
 	start := rowKey(nil, e.ref, number, nil)
 	e.rows.scan(rowKey(nil, e.ref, number, from), prefixEnd(start), false, func(full []byte, _ *slot) bool {
@@ -134,8 +133,8 @@ func (e *eraser) first(number uint32, from Key) (key Key, ok bool) {
 	return key, ok
 }
 
-// delete deletes the rows whose keys have a prefix. A single one, as most are, is not deleted as a
-// range, because the store has to look at ranges until it compacts them.
+// delete deletes the rows with a key prefix. It uses a point delete for the common case of one row,
+// because range tombstones slow down reads until they are compacted.
 func (e *eraser) delete(number uint32, prefix Key) {
 	lower := rowKey(nil, e.ref, number, prefix)
 	var found [][]byte
@@ -153,8 +152,8 @@ func (e *eraser) delete(number uint32, prefix Key) {
 	}
 }
 
-// eraseByField deletes the rows of a table that name the person in a field. Timers stay, because they may
-// do something for others; they lose the name.
+// eraseByField deletes a table's rows that identify the user in a field. Timers are anonymized instead,
+// because other users may depend on them.
 func (e *eraser) eraseByField(number uint32, t protoreflect.MessageType, field string, from Key) (last Key) {
 	start := rowKey(nil, e.ref, number, nil)
 	var found [][]byte
@@ -183,7 +182,7 @@ func (e *eraser) eraseByField(number uint32, t protoreflect.MessageType, field s
 	return last
 }
 
-// fieldMatches reports whether a field of an encoded row is the person's user id or number as a member.
+// fieldMatches reports whether a field of an encoded row holds the user's id or member number.
 func (e *eraser) fieldMatches(t protoreflect.MessageType, path string, val []byte) bool {
 	row := t.New()
 	if err := row.Interface().(Message).UnmarshalVT(val); err != nil {
@@ -201,13 +200,12 @@ func (e *eraser) fieldMatches(t protoreflect.MessageType, path string, val []byt
 	}
 }
 
-// RelatedEntities returns the next entities that may have rows about the user of this entity, beginning
-// after a position. It follows the user's own rows: each part CONVERSATION or ENTITY of a key names
-// such an entity, and each part USER the conversation of the pair. So every feature that stores
-// something about a user elsewhere needs a row here that leads to it, if only a pb.DataLocation.
+// RelatedEntities returns a page of the entities that may store data about this user, whose id is user. It
+// finds them in the keys of the user's own rows: a CONVERSATION or ENTITY part refers to that entity, and
+// a USER part refers to the direct conversation with that user. A feature that stores user data elsewhere
+// must therefore add such a row, for example a pb.DataLocation.
 //
-// user is the user's own id. Traces reads at most 'most' rows. next is where the next page begins;
-// nil: this was the last one.
+// It reads at most limit rows after the cursor last. next is nil on the last page.
 func (v *View) RelatedEntities(user string, last []byte, limit int) (places []Ref, next []byte) {
 	all := v.reg.linkTables()
 	prefix := refKey(nil, v.ref)
@@ -243,11 +241,11 @@ func (v *View) RelatedEntities(user string, last []byte, limit int) (places []Re
 type linkTable struct {
 	number uint32
 	key    []pb.Table_Part
-	part   pb.Table_Part // the one that names it
+	part   pb.Table_Part // the key part that refers to the entity
 	row    protoreflect.MessageType
 }
 
-// linkTables returns the tables of features whose keys name other entities, by number.
+// linkTables returns the feature tables whose keys refer to other entities, sorted by number.
 func (r *Registry) linkTables() (all []linkTable) {
 	for _, number := range slices.Sorted(maps.Keys(r.tables)) {
 		key := tableOf(r.tables[number].Descriptor()).Key
@@ -261,7 +259,7 @@ func (r *Registry) linkTables() (all []linkTable) {
 	return all
 }
 
-// linkTarget returns the entity that a row leads to.
+// linkTarget returns the entity that a row refers to.
 func (v *View) linkTarget(t *linkTable, user string, key Key, s *slot) (to Ref, ok bool) {
 	for _, p := range t.key {
 		n := partBytes(p, key)
@@ -286,8 +284,8 @@ func (v *View) linkTarget(t *linkTable, user string, key Key, s *slot) (to Ref, 
 	return to, to.ID != 0 && to != v.ref && to.Tenant == v.ref.Tenant
 }
 
-// linkedEarlier reports whether an earlier table has a row with the same key. Most conversations have rows
-// in several tables.
+// linkedEarlier reports whether an earlier table has a row with the same key. This deduplicates
+// conversations, most of which appear in several tables.
 func (v *View) linkedEarlier(earlier []linkTable, key Key, part pb.Table_Part) bool {
 	return slices.ContainsFunc(earlier, func(t linkTable) bool {
 		if len(t.key) != 1 || t.part != part {
@@ -298,7 +296,7 @@ func (v *View) linkedEarlier(earlier []linkTable, key Key, part pb.Table_Part) b
 	})
 }
 
-// textIn returns a field with text of an encoded row, or "" if it has none.
+// textIn returns a string field of an encoded row, or "" if there is no such field.
 func textIn(t protoreflect.MessageType, val []byte, field protoreflect.Name) string {
 	row := t.New()
 	f := row.Descriptor().Fields().ByName(field)

@@ -12,24 +12,23 @@ import (
 	"kith/actors/pb"
 )
 
-// People can have a copy of everything that is stored about them. Each table declares whom its
-// rows are about and where they appear in the copy. This file finds these rows. Messages are not
-// among them: clients and exports read those in the same way.
+// This file finds the rows for a user's data export. Each table declares which user a row is about, and
+// its path in the export. Messages are not handled here: the export reads them as a client would.
 
-// An ExportedRow is a row that is about a person.
+// An ExportedRow is a row in a user's data export.
 type ExportedRow struct {
 	Table   string
-	Place   string // in the export: "people/friends"
-	Purpose string // for which it is stored
+	Place   string // path in the export, such as "people/friends"
+	Purpose string // why the data is stored
 	Key     []KeyPart
 	Row     proto.Message
 }
 
-// exportReads is the number of rows that one call of Export reads. 2,000 take some milliseconds.
+// exportReads limits the rows read by one call to Export, to a few milliseconds of work.
 const exportReads = 2000
 
-// WithView calls look with a View of somebody's own entity. It is for exports and badges, which keep something
-// between queries. rows is the durable view. The outcome has no reply.
+// WithView calls look with a View of the user's own entity. It serves exports and badge counts, which keep
+// state across queries. rows is the durable view. The outcome has no reply.
 func (r *Registry) WithView(rows Reader, who Caller, env Env, look func(v *View)) (out Outcome) {
 	defer recoverQuery(&out)
 	v := r.query(rows, who.Ref(), who, env.Policy)
@@ -41,13 +40,12 @@ func (r *Registry) WithView(rows Reader, who Caller, env Env, look func(v *View)
 	return Outcome{}
 }
 
-// Export yields the rows of an entity that are about the caller and belong into their copy, in the
-// order of their places. A call reads a limited number of rows. It returns where the next call
-// continues; nil: there are no more rows.
+// Export yields a batch of an entity's rows for the caller's data export, ordered by export path. It
+// returns the cursor for the next batch, or nil when finished.
 func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 	e := exporter{reg: v.reg, who: v.caller, own: of == v.caller.Ref(), left: exportReads}
 	if of.Kind == pb.Kind_USER && !e.own {
-		return nil // What somebody keeps about others is their own: a name that they give, a block, a report.
+		return nil // Contact names, blocks and reports belong to the user who created them.
 	}
 	knows := true
 	if member := v.reg.kinds[of.Kind].Member; member != nil {
@@ -82,8 +80,8 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 	return nil
 }
 
-// ExportedElsewhere reports whether a copy has the rows of a table that are about the person, and are
-// outside of their own entity. t may be nil.
+// ExportedElsewhere reports whether a table's rows are exported when they are stored outside the user's
+// own entity. t may be nil.
 func ExportedElsewhere(t *pb.Table) bool {
 	named := slices.Contains(t.GetKey(), pb.Table_USER) || slices.Contains(t.GetKey(), pb.Table_MEMBER)
 	return t.GetExport() != "" && t.Person != "" || named && strings.HasPrefix(t.Export, "conversations/")
@@ -102,8 +100,8 @@ func (r *Registry) exportedAt(from Key) int {
 type exporter struct {
 	reg    *Registry
 	who    Caller
-	own    bool   // the rows are those of the person's own entity, so they are all theirs
-	member uint32 // their number in this entity; 0: it has no members
+	own    bool   // the entity is the user's own, so every row is theirs
+	member uint32 // the user's member number; 0 if the entity has no members
 	left   int    // rows that may still be read
 }
 
@@ -113,7 +111,7 @@ type exportedTable struct {
 	rows protoreflect.MessageType
 }
 
-// exportedTables returns them in the order of their places, without the log.
+// exportedTables returns the exported tables other than the log, sorted by export path.
 func exportedTables(tables map[uint32]protoreflect.MessageType) (all []exportedTable) {
 	for number, rows := range tables {
 		if t := tableOf(rows.Descriptor()); t.Export != "" && number != logTable {
@@ -126,7 +124,7 @@ func exportedTables(tables map[uint32]protoreflect.MessageType) (all []exportedT
 	return all
 }
 
-// keyPrefix returns the beginning of the keys of the person's rows in a table, as far as it is known.
+// keyPrefix returns the key prefix of the user's rows, or nil if the whole table must be scanned.
 func (e *exporter) keyPrefix(t *pb.Table) Key {
 	switch {
 	case e.own || len(t.Key) == 0:
@@ -140,7 +138,7 @@ func (e *exporter) keyPrefix(t *pb.Table) Key {
 	}
 }
 
-// row yields a row if it is about the person.
+// row yields a row if it is about the user.
 func (e *exporter) row(t exportedTable, key Key, val []byte, yield func(ExportedRow)) {
 	if !e.own && !e.keyMatches(t.Table, key) && t.Person == "" {
 		return
@@ -154,12 +152,13 @@ func (e *exporter) row(t exportedTable, key Key, val []byte, yield func(Exported
 	}
 	removeUnexported(m.ProtoReflect())
 	if !e.own && t.rows.Descriptor().Fields().Len() > 0 && proto.Size(m) == 0 {
-		return // It exists only for what is withheld, and would say that there is something.
+		return // An empty row would reveal that withheld data exists.
 	}
 	yield(ExportedRow{string(t.rows.Descriptor().Name()), t.Export, t.Purpose, exportedKey(t.Table, key), m})
 }
 
-// exportedKey returns the parts of a key without the number of the member, which counts all who came before them.
+// exportedKey returns a key's parts without the member number, which would reveal how many members joined
+// earlier.
 func exportedKey(t *pb.Table, key Key) (parts []KeyPart) {
 	for i, part := range keyParts(t, key) {
 		if t.Key[i] != pb.Table_MEMBER {
@@ -169,7 +168,7 @@ func exportedKey(t *pb.Table, key Key) (parts []KeyPart) {
 	return parts
 }
 
-// keyMatches reports whether a key names the person.
+// keyMatches reports whether a key identifies the user.
 func (e *exporter) keyMatches(t *pb.Table, key Key) bool {
 	for _, p := range t.Key {
 		switch p {
@@ -185,7 +184,7 @@ func (e *exporter) keyMatches(t *pb.Table, key Key) bool {
 	return false
 }
 
-// isAbout reports whether the field that names a person names this one.
+// isAbout reports whether the row's declared person field identifies the user.
 func (e *exporter) isAbout(t exportedTable, row protoreflect.Message) bool {
 	field := row.Descriptor().Fields().ByName(protoreflect.Name(t.Person))
 	switch {
@@ -198,7 +197,7 @@ func (e *exporter) isAbout(t exportedTable, row protoreflect.Message) bool {
 	}
 }
 
-// removeUnexported removes the fields that are left out of exports.
+// removeUnexported recursively clears the fields marked (withheld).
 func removeUnexported(m protoreflect.Message) {
 	m.Range(func(f protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {

@@ -24,7 +24,7 @@ type Ref struct {
 	ID     uint64
 }
 
-// User returns the Ref of the user with a subject.
+// User returns the Ref for a user id (a token's subject).
 func User(t Tenant, subject string) Ref { return Ref{t, pb.Kind_USER, UserNumber(t, subject)} }
 
 // Conversation returns the Ref of a conversation.
@@ -36,7 +36,7 @@ func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district}
 // Meeting returns the Ref of a meeting point.
 func Meeting(t Tenant, point uint64) Ref { return Ref{t, pb.Kind_MEETING, point} }
 
-// IsExternal reports whether the Ref is no entity, but a consumer or another server.
+// IsExternal reports whether r addresses a consumer or an external server rather than an entity.
 func (r Ref) IsExternal() bool { return r.Kind == pb.Kind_OUTSIDE }
 
 func (r Ref) String() string {
@@ -60,12 +60,12 @@ func Name(t Tenant, username string) Ref {
 	return Ref{t, pb.Kind_NAME, hashNumber("name", t, strings.ToLower(username))}
 }
 
-// TenantRef returns the entity with what belongs to a tenant itself, such as its server keys. The space
-// keeps it apart from usernames.
+// TenantRef returns the entity that stores tenant-wide data, such as server keys. Its name contains a
+// space, so it cannot collide with a username.
 func TenantRef(t Tenant) Ref { return Name(t, "server keys") }
 
-// UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
-// user's row has the subject, so that another one with the same number is refused.
+// UserNumber returns a user's number: a 52-bit hash of their subject. The user's row stores the subject,
+// so that a colliding subject is rejected.
 func UserNumber(t Tenant, subject string) uint64 {
 	n := hashNumber("user", t, subject)
 	switch {
@@ -85,7 +85,7 @@ func SubjectNumber(t Tenant, subject string) uint64 {
 	return UserNumber(t, subject)
 }
 
-// hashNumber hashes its arguments.
+// hashNumber derives an entity number from its arguments.
 func hashNumber(purpose string, t Tenant, parts ...string) uint64 {
 	sum := sha256.Sum256(hashInput(purpose, t, parts))
 	return fold(sum[:])
@@ -106,25 +106,28 @@ func hashInput(purpose string, t Tenant, parts []string) []byte {
 	return b
 }
 
-// An assistant is a user for whom a model answers. It is a member of conversations like a person. Its own entity has no
-// rows and gets no tells, so that there is no list of who talks to it, and no entity through which all of them pass.
+// An assistant is a user whose messages a language model writes. It joins conversations like any other
+// user, but its own entity has no rows and receives no tells. This avoids both a central list of its
+// contacts and a bottleneck.
 
-// AssistantPrefix begins the user id of an assistant. Nobody can sign in with such an id.
+// AssistantPrefix is the prefix of assistants' user ids. Such ids cannot sign in.
 const AssistantPrefix = "assistant~"
 
-// FirstAssistant is the least number of an assistant. They have the last 2^24 of those of users, so that a number says whose it is.
+// FirstAssistant is the lowest assistant number. Assistants use the top 2^24 user numbers, so they can be
+// recognized by number alone.
 const FirstAssistant = 1<<NumberBits - 1<<24
 
-// IsAssistant reports whether a user id is reserved for an assistant, whether there is one or not.
+// IsAssistant reports whether a user id is reserved for assistants. The assistant need not exist.
 func IsAssistant(userID string) bool { return strings.HasPrefix(userID, AssistantPrefix) }
 
-// IsAssistant reports whether the Ref is that of such a user id.
+// IsAssistant reports whether r is in the range reserved for assistants.
 func (r Ref) IsAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
 
-// AsAssistant runs a part of a Step in the name of an assistant: it is the caller for hooks, and the author of events.
+// AsAssistant runs do with an assistant as the caller and as the author of events. It panics if userID is
+// not an assistant's.
 func (tx *Tx) AsAssistant(userID string, do func()) {
 	if !IsAssistant(userID) {
-		panic("entity: a Step cannot act in the name of a person who has not called it")
+		panic("entity: AsAssistant requires an assistant's user id")
 	}
 	caller := tx.caller
 	defer func() { tx.caller = caller }()

@@ -15,7 +15,7 @@ import (
 	"kith/actors/policy"
 )
 
-// protoPackage is where every method, event and table of Kith is declared.
+// protoPackage is the proto package of all built-in methods, events and tables.
 const protoPackage = "kith.v1"
 
 // A Registry holds every method, hook, event and table of a server. It does
@@ -24,7 +24,7 @@ type Registry struct {
 	byName      map[string]*Method
 	byReq       map[protoreflect.FullName]*Method
 	events      *eventTypes
-	tables      map[uint32]protoreflect.MessageType // of the rows, by number
+	tables      map[uint32]protoreflect.MessageType // row types by table number
 	ttlTables   []ttlTable
 	policyHooks []*policyHook
 	onClockBack map[pb.Kind][]func(*Tx)
@@ -34,28 +34,27 @@ type Registry struct {
 	defined     map[any]definition   // by definitionKey
 	consumers   map[string]*Consumer // by name
 	secret      Secret
-	Mutant      mutant.Switch // for tests: a mutant of queries, set before the first call
+	Mutant      mutant.Switch // query mutant for tests; set before the first call
 }
 
-// WithSecret is the same Registry for a store that has a secret.
+// WithSecret returns a copy of r that uses a store's secret.
 func (r *Registry) WithSecret(s Secret) *Registry {
 	keyed := *r
 	keyed.secret = s
 	return &keyed
 }
 
-// A featureCheck is a check of a feature.
+// A featureCheck is a Check and the name of the feature that registered it.
 type featureCheck struct {
 	feature string
 	check   Check
 }
 
-// New builds a Registry. It reports every disagreement between the features
-// and their .proto files: an rpc without a handler, a handler without an rpc,
-// a number used twice, a table that does not say whose data it holds.
+// New builds a Registry. It reports every mismatch between the features and their .proto files, such as an
+// RPC without a handler, a duplicate number or an incomplete table declaration.
 func New(features ...Feature) (*Registry, error) {
 	packages := []protoreflect.FullName{protoPackage}
-	for _, f := range features { // One that is no part of Kith has a package of its own.
+	for _, f := range features { // Custom features have their own proto packages.
 		for _, p := range f.Parts {
 			if p.out == nil {
 				continue
@@ -68,8 +67,7 @@ func New(features ...Feature) (*Registry, error) {
 	return newIn(packages, features)
 }
 
-// NewIn is New for the methods of another proto package: for tests, whose
-// features are no part of the server.
+// NewIn is like New, but uses the methods of another proto package. It is for tests.
 func NewIn(pkg string, features ...Feature) (*Registry, error) {
 	return newIn([]protoreflect.FullName{protoreflect.FullName(pkg)}, features)
 }
@@ -99,7 +97,7 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 			}
 		}
 	}
-	errs := r.addKinds(features) // First: methods are on them.
+	errs := r.addKinds(features) // Methods refer to kinds, so add kinds first.
 	errs = append(errs, r.addMethods(packages, features)...)
 	errs = append(errs, r.addDefinitions(features)...)
 	events, err := newEventTypes(protoregistry.GlobalTypes)
@@ -134,7 +132,7 @@ func (r *Registry) addMethods(packages []protoreflect.FullName, features []Featu
 				continue
 			}
 			if other := r.byName[m.Name]; other != nil {
-				errs = append(errs, fmt.Errorf("%s and %s both have a method %s; services need names that differ", other.Feature, f.Name, m.Name))
+				errs = append(errs, fmt.Errorf("%s and %s both have a method %s; service names must be unique", other.Feature, f.Name, m.Name))
 			}
 			r.byName[m.Name], r.byReq[in.FullName()] = m, m
 		}
@@ -150,7 +148,7 @@ func (r *Registry) addMethods(packages []protoreflect.FullName, features []Featu
 	return errs
 }
 
-// addGateway adds a method that the gateway answers.
+// addGateway adds a method that the gateway handles itself.
 func (r *Registry) addGateway(m *Method, rpc protoreflect.MethodDescriptor) error {
 	var in, out error
 	m.request, in = protoregistry.GlobalTypes.FindMessageByName(rpc.Input().FullName())
@@ -171,7 +169,7 @@ func (r *Registry) addHooks(features []Feature) (errs []error) {
 			m, event := r.byReq[name], r.events.byName[name]
 			switch {
 			case p.after != nil && event == nil:
-				errs = append(errs, fmt.Errorf("%s: After(%s): it is no event", f.Name, name))
+				errs = append(errs, fmt.Errorf("%s: After(%s): not an event", f.Name, name))
 			case p.after != nil:
 				event.after = append(event.after, p.after)
 			case m == nil || m.command == nil:
@@ -199,8 +197,7 @@ func declaredRPCs(pkg protoreflect.FullName) map[protoreflect.FullName]protorefl
 	return rpcs
 }
 
-// findMessages returns the messages that is is true of, by name: the registry of
-// types has no order.
+// findMessages returns the message types that match the predicate, sorted by name for determinism.
 func findMessages(types *protoregistry.Types, is func(protoreflect.MessageDescriptor) bool) (all []protoreflect.MessageDescriptor) {
 	types.RangeMessages(func(mt protoreflect.MessageType) bool {
 		if is(mt.Descriptor()) {
@@ -217,10 +214,10 @@ func findMessages(types *protoregistry.Types, is func(protoreflect.MessageDescri
 // ByName returns the method with a name such as "Reactions.React", or nil.
 func (r *Registry) ByName(name string) *Method { return r.byName[name] }
 
-// Methods returns every method that entities run or ask for, by name.
+// Methods returns all methods except gateway methods, sorted by name.
 func (r *Registry) Methods() []*Method { return r.methods(func(m *Method) bool { return !m.Gateway }) }
 
-// PublicMethods returns every method that clients or server keys can call, by name.
+// PublicMethods returns the methods that clients or server keys can call, sorted by name.
 func (r *Registry) PublicMethods() []*Method { return r.methods((*Method).IsPublic) }
 
 func (r *Registry) methods(wanted func(*Method) bool) []*Method {

@@ -13,25 +13,25 @@ import (
 	"kith/actors/pb"
 )
 
-// A Method is one rpc and the code that answers it.
+// A Method is an RPC with its options and handler. See pb.Op for details of the options.
 type Method struct {
 	Feature       string
 	Name          string  // "Reactions.React"
 	On            pb.Kind // the kind of entity that runs it
-	Internal      bool    // only entities may call it, by Tell
-	Frees         bool    // it is allowed when the disk is nearly full, or the caller is over budget
+	Internal      bool    // clients cannot call it
+	Frees         bool    // allowed even if the disk is nearly full or the caller is over budget
 	readOnly      bool
-	Pace          time.Duration // a caller is heard so often by one entity; 0: always
-	Urgent        bool          // a device is heard although others of its user ask too often
+	Pace          time.Duration // minimum interval between a caller's calls to one entity; 0 for no limit
+	Urgent        bool          // allowed even if the user's other devices have hit the rate limit
 	ReservedBytes int           // bytes of memory that a call may need besides its request
-	Yields        bool          // it is refused, or as a timer put off, while many tells of its entity wait
-	Searches      bool          // it has a request limit apart from other queries
-	Always        bool          // people who do not meet a requirement may call it over HTTP
-	Since         uint32        // the Contract in which it came
-	Gateway       bool          // no entity runs it: the gateway answers it, over HTTP
-	Open          bool          // it needs no token
-	AsUser        pb.Op_Scope   // what a server key needs to call it as a user
-	AsTenant      pb.Op_Scope   // and as the tenant; 0: no key can
+	Yields        bool          // rejected (or delayed, for a timer) while the entity has many pending tells
+	Searches      bool          // rate-limited separately from other queries
+	Always        bool          // available over HTTP to users with unmet requirements
+	Since         uint32        // the Contract version that added it
+	Gateway       bool          // handled by the gateway over HTTP, not by an entity
+	Open          bool          // requires no token
+	AsUser        pb.Op_Scope   // scope that a server key needs to call it as a user
+	AsTenant      pb.Op_Scope   // scope needed to call it as the tenant; 0 if not allowed
 
 	before  []func(*Tx, proto.Message) error
 	command func(*Tx, proto.Message) (proto.Message, error)
@@ -39,15 +39,15 @@ type Method struct {
 
 	request       protoreflect.MessageType
 	reply         protoreflect.MessageType
-	to            protoreflect.FieldDescriptor // names the entity; nil: the caller
-	pair          protoreflect.FieldDescriptor // names the other user of a direct
-	state         protoreflect.FieldDescriptor // says what begins or ends; nil: nothing does
-	post          protoreflect.FieldDescriptor // the entity is the thread of this post; nil: it is none
-	usernameField protoreflect.FieldDescriptor // may have a username; nil: none has
-	kind          *KindRules                   // of the entity
+	to            protoreflect.FieldDescriptor // field with the target entity's id; nil targets the caller
+	pair          protoreflect.FieldDescriptor // field with the other user of a direct conversation
+	state         protoreflect.FieldDescriptor // enum field that has an (ends) value, or nil
+	post          protoreflect.FieldDescriptor // field with the post whose thread is the target, or nil
+	usernameField protoreflect.FieldDescriptor // field that can contain a username, or nil
+	kind          *KindRules                   // rules of the target entity
 	creates       bool
-	page          bool // the entity is the page of a user, whom `to` names
-	numeric       bool // the reply has nothing but numbers
+	page          bool // the target is the page of the user in `to`
+	numeric       bool // the reply has only numeric fields
 }
 
 // ReadOnly reports whether the method is a query.
@@ -59,7 +59,7 @@ func (m *Method) New() proto.Message { return m.request.New().Interface() }
 // NewReply returns an empty reply.
 func (m *Method) NewReply() proto.Message { return m.reply.New().Interface() }
 
-// Ends reports whether a request ends a state that one before it began.
+// Ends reports whether req ends a state, such as typing, that an earlier request started.
 func (m *Method) Ends(req proto.Message) bool {
 	return m.state != nil && ends(m.state.Enum().Values().ByNumber(req.ProtoReflect().Get(m.state).Enum()))
 }
@@ -68,7 +68,7 @@ func ends(v protoreflect.EnumValueDescriptor) bool {
 	return v != nil && proto.GetExtension(v.Options(), pb.E_Ends).(bool)
 }
 
-// stateOf finds the field of a request that can end a state.
+// stateOf returns the request's enum field that has a value marked (ends), or nil.
 func stateOf(in protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 	for i := range in.Fields().Len() {
 		f := in.Fields().Get(i)
@@ -81,7 +81,7 @@ func stateOf(in protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 	return nil
 }
 
-// describe returns a method as its rpc declares it, without code.
+// describe builds a Method from an RPC's options, without a handler.
 func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	op, _ := proto.GetExtension(rpc.Options(), pb.E_Op).(*pb.Op)
 	readOnly := rpc.Options().(*descriptorpb.MethodOptions).GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
@@ -99,7 +99,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	}, op
 }
 
-// newMethod joins a handler to its rpc.
+// newMethod binds a handler to its RPC and validates the pair.
 func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds map[pb.Kind]*KindRules) (*Method, error) {
 	m, op := describe(rpc)
 	name, readOnly, in := m.Name, m.readOnly, rpc.Input()
@@ -117,17 +117,17 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	}
 	if op.GetThread() {
 		if m.post = in.Fields().ByName("seq"); m.post == nil || m.post.Kind() != protoreflect.Uint64Kind || m.to == nil {
-			return nil, fmt.Errorf("%s: a thread is named by to, and by a uint64 field seq", name)
+			return nil, fmt.Errorf("%s: the thread option requires to and a uint64 field named seq", name)
 		}
 	}
 	retryable := in.Fields().ByName("request_id") != nil
 	switch {
 	case m.Gateway || m.Open:
-		return nil, fmt.Errorf("%s: gateway and open are for methods that the gateway answers, which have no handler in a feature", name)
+		return nil, fmt.Errorf("%s: a method with the gateway or open option must not have a feature handler", name)
 	case p.outside != (m.On == pb.Kind_OUTSIDE):
-		return nil, fmt.Errorf("%s: what is on OUTSIDE is declared by entity.Outside, and nothing else is", name)
+		return nil, fmt.Errorf("%s: on: OUTSIDE and entity.External must be used together", name)
 	case m.On == pb.Kind_OUTSIDE && (!m.Internal || !readOnly):
-		return nil, fmt.Errorf("%s: a question to another server is internal, and needs option idempotency_level = NO_SIDE_EFFECTS", name)
+		return nil, fmt.Errorf("%s: an external method must be internal and have option idempotency_level = NO_SIDE_EFFECTS", name)
 	case m.On == pb.Kind_KIND_UNSPECIFIED:
 		return nil, fmt.Errorf("%s: no (op) option", name)
 	case m.kind == nil && m.On != pb.Kind_OUTSIDE:
@@ -135,17 +135,17 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	case rpc.Output() != p.out.ProtoReflect().Descriptor():
 		return nil, fmt.Errorf("%s: the handler returns %s, the .proto says %s", name, p.out.ProtoReflect().Descriptor().Name(), rpc.Output().Name())
 	case hasMap(in) || hasMap(rpc.Output()):
-		return nil, fmt.Errorf("%s: its request or reply has a map, which has no order of bytes", name)
+		return nil, fmt.Errorf("%s: its request or reply has a map, which has no deterministic encoding", name)
 	case p.query != nil && !readOnly:
 		return nil, fmt.Errorf("%s is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS", name)
 	case p.command != nil && readOnly:
 		return nil, fmt.Errorf("%s is a Command, so its rpc must not have option idempotency_level = NO_SIDE_EFFECTS", name)
 	case op.GetNoRequestId() && retryable:
-		return nil, fmt.Errorf("%s is unnoted, so its request must have no request_id", name)
+		return nil, fmt.Errorf("%s sets no_request_id, so its request must not have a request_id", name)
 	case !readOnly && !m.Internal && !retryable && !op.GetNoRequestId():
 		return nil, fmt.Errorf("%s: the request of a command needs a request_id", name)
 	case m.page && m.On != pb.Kind_CONVERSATION:
-		return nil, fmt.Errorf("%s: a page is a CONVERSATION", name)
+		return nil, fmt.Errorf("%s: the page option requires on: CONVERSATION", name)
 	case m.On != pb.Kind_USER && m.to == nil && m.pair == nil && !m.creates && !m.page && !m.Internal:
 		return nil, fmt.Errorf("%s: nothing in the request names the entity", name)
 	case m.to != nil && !m.takesText() && m.to.Kind() != protoreflect.Uint64Kind:
@@ -156,18 +156,19 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 	return m, checkSince(name, m.Since)
 }
 
-// takesText reports whether `to` is a string, from which the number of the entity is computed.
-// Entities may also name each other by their numbers.
+// takesText reports whether `to` is a string from which the entity number is derived. Internal methods can
+// pass the number directly instead.
 func (m *Method) takesText() bool {
 	return m.page || m.kind.Number != nil && !(m.Internal && m.to.Kind() == protoreflect.Uint64Kind)
 }
 
-// methodName is what clients call an rpc: "Reactions.React".
+// methodName returns an RPC's public name, such as "Reactions.React".
 func methodName(rpc protoreflect.MethodDescriptor) string {
 	return string(rpc.Parent().Name()) + "." + string(rpc.Name())
 }
 
-// ProbesUsername reports whether the reply to a call shows if somebody has a username. None has spaces, or letters beyond ASCII.
+// ProbesUsername reports whether the call could reveal that a username is taken. Input with spaces or
+// non-ASCII characters cannot match a username.
 func (c *Call) ProbesUsername() bool {
 	if c.Method.usernameField == nil {
 		return false
@@ -175,14 +176,14 @@ func (c *Call) ProbesUsername() bool {
 	if paged, ok := c.Req.(interface{ GetCursor() string }); ok && paged.GetCursor() != "" {
 		return false
 	}
-	name := strings.ToLower(strings.TrimSpace(c.Req.ProtoReflect().Get(c.Method.usernameField).String())) // As in Name.
+	name := strings.ToLower(strings.TrimSpace(c.Req.ProtoReflect().Get(c.Method.usernameField).String())) // Fold case as Name does.
 	return !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// IsPublic reports whether anybody outside of the server can call the method.
+// IsPublic reports whether a client or a server key can call the method.
 func (m *Method) IsPublic() bool { return !m.Internal || m.AsTenant != 0 }
 
-// CheckCaller returns an error if the method is not for this kind of caller.
+// CheckCaller returns an error if this kind of caller may not use the method.
 func (m *Method) CheckCaller(caller Caller) *Error {
 	switch {
 	case !m.IsPublic():
@@ -195,8 +196,8 @@ func (m *Method) CheckCaller(caller Caller) *Error {
 	return nil
 }
 
-// NewCall addresses a client's request to the entity that must run it. It
-// refuses what names no entity and what only entities may call.
+// NewCall routes a client's request to its entity. It rejects requests with an invalid target, and methods
+// that the caller may not use.
 func (r *Registry) NewCall(m *Method, caller Caller, req proto.Message) (*Call, *Error) {
 	if m.Gateway {
 		return nil, errHTTPOnly.With(m.Name)
@@ -225,7 +226,7 @@ func (r *Registry) address(m *Method, caller Caller, req proto.Message) (*Call, 
 	return c, err
 }
 
-// externalRef returns the address of whoever answers a question outside of this server.
+// externalRef returns the address of the external server that handles req.
 func externalRef(t Tenant, req proto.Message) Ref {
 	return Ref{t, pb.Kind_OUTSIDE, hashNumber("outside", 0, string(req.ProtoReflect().Descriptor().FullName()))}
 }

@@ -15,8 +15,7 @@ import (
 	"kith/actors/policy"
 )
 
-// What a table says of its rows in its (table) option is checked here, when a server
-// starts; Verify holds the rows against it.
+// This file validates (table) options at startup. Registry.Verify checks stored rows against them.
 
 // tableOf returns the (table) option of a message, or nil.
 func tableOf(d protoreflect.MessageDescriptor) *pb.Table {
@@ -26,9 +25,9 @@ func tableOf(d protoreflect.MessageDescriptor) *pb.Table {
 	return proto.GetExtension(d.Options(), pb.E_Table).(*pb.Table)
 }
 
-// checkTables reports tables whose number is used twice, and tables that do not say
-// what their rows are, or contradict themselves. absent reports whether a proto package has
-// features that this program does not have, nor their policy keys; nil: it has all.
+// checkTables reports duplicate table numbers, and incomplete or inconsistent declarations. absent, if not
+// nil, identifies proto packages whose features are not in this program. Their policy keys are not
+// checked.
 func checkTables(types *protoregistry.Types, absent func(protoreflect.FullName) bool) error {
 	var errs []error
 	taken := numberOwners{}
@@ -38,7 +37,7 @@ func checkTables(types *protoregistry.Types, absent func(protoreflect.FullName) 
 		errs = append(errs, checkSince("table "+string(d.Name()), t.Since), checkNumber("table", d, t.Number))
 		faults := slices.Concat(rowProblems(d, t), keyProblems(t), retentionProblems(d, t))
 		if t.Keep != "" && !isDurationKey(t.Keep) && (absent == nil || !absent(d.ParentFile().Package())) {
-			faults = append(faults, fmt.Sprintf(`has keep: %q, which is no time in a policy; write a key such as "request_window"`, t.Keep))
+			faults = append(faults, fmt.Sprintf(`has keep: %q, which is not a policy duration; write a key such as "request_window"`, t.Keep))
 		}
 		for _, fault := range faults {
 			errs = append(errs, fmt.Errorf("table %s %s", d.Name(), fault))
@@ -47,21 +46,21 @@ func checkTables(types *protoregistry.Types, absent func(protoreflect.FullName) 
 	return errors.Join(append(errs, taken.clashes("table", tableBlock)...)...)
 }
 
-// rowProblems says what is wrong with the message that the rows are.
+// rowProblems validates a table's number and row message.
 func rowProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
 	if t.Number == 0 || t.Number > maxTable {
 		faults = append(faults, fmt.Sprintf("has the number %#02x; it must be from 1 to %#x", t.Number, maxTable))
 	}
 	if hasMap(d) {
-		faults = append(faults, "has a map, which has no order of bytes")
+		faults = append(faults, "has a map, which has no deterministic encoding")
 	}
 	if f := d.Fields().ByName("revision"); t.Revisioned && (f == nil || f.Kind() != protoreflect.Fixed64Kind || f.Number() > 15) {
-		faults = append(faults, "is stamped, so it needs a field: fixed64 revision, with a number up to 15")
+		faults = append(faults, "is revisioned, so it needs a field: fixed64 revision, with a number up to 15")
 	}
 	return faults
 }
 
-// keyProblems says what is wrong with the parts of the key.
+// keyProblems validates a table's key declaration.
 func keyProblems(t *pb.Table) (faults []string) {
 	names := keyNames(t)
 	for i, p := range t.Key {
@@ -69,19 +68,19 @@ func keyProblems(t *pb.Table) (faults []string) {
 		case !known || p == pb.Table_PART_UNSPECIFIED:
 			faults = append(faults, fmt.Sprintf("has the part %s in its key; write SEQ, MEMBER or another Part", p))
 		case p == pb.Table_REST && i != len(t.Key)-1:
-			faults = append(faults, "has a key that goes on after REST, which has no end; write REST last")
+			faults = append(faults, "has key parts after REST; write REST last")
 		}
 	}
 	switch {
 	case len(names) != len(t.Key):
 		faults = append(faults, fmt.Sprintf("has %d parts in its key and %d names for them; write a name for each, or none", len(t.Key), len(names)))
 	case len(slices.Compact(slices.Sorted(slices.Values(names)))) != len(names):
-		faults = append(faults, fmt.Sprintf("has two parts of one name in its key; write names: [%s] with a word for each", strings.Join(names, ", ")))
+		faults = append(faults, fmt.Sprintf("has duplicate key part names; write names: [%s] with unique names", strings.Join(names, ", ")))
 	}
 	return faults
 }
 
-// retentionProblems says what is wrong with whose data the rows are and how long they live.
+// retentionProblems validates a table's purpose, retention and erasure options.
 func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
 	say := func(wrong bool, format string, args ...any) {
 		if wrong {
@@ -90,19 +89,19 @@ func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []
 	}
 	timed, hour := t.Retention == pb.Table_FOR_A_TIME, len(t.Key) > 0 && t.Key[0] == pb.Table_HOUR
 	at := d.Fields().ByName(protoreflect.Name(t.At))
-	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()), "has at: %q, which is no field with a time; write the name of an int64", t.At)
-	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which is for retention: WITH_ENTITY", t.At)
-	say(t.Keep != "" && t.At == "" && t.Retention == pb.Table_WITH_ENTITY, `has keep: %q, but does not say from when on; write at: "…" with the field of a time`, t.Keep)
-	say(t.Purpose == "", `does not say what its data is kept for; write purpose: "to …"`)
-	say(t.Retention == pb.Table_RETENTION_UNSPECIFIED, "does not say when a row goes; write retention: WITH_ENTITY, WITH_MESSAGE or FOR_A_TIME")
+	say(t.At != "" && (at == nil || at.Kind() != protoreflect.Int64Kind || at.IsList()), "has at: %q, which is not a timestamp field; write the name of an int64", t.At)
+	say(t.At != "" && t.Retention != pb.Table_WITH_ENTITY, "has at: %q, which requires retention: WITH_ENTITY", t.At)
+	say(t.Keep != "" && t.At == "" && t.Retention == pb.Table_WITH_ENTITY, `has keep: %q, but no start time; write at: "…" with a timestamp field`, t.Keep)
+	say(t.Purpose == "", `has no purpose; write purpose: "to …"`)
+	say(t.Retention == pb.Table_RETENTION_UNSPECIFIED, "has no retention; write retention: WITH_ENTITY, WITH_MESSAGE or FOR_A_TIME")
 	say(t.Retention == pb.Table_WITH_MESSAGE && !slices.Contains(t.Key, pb.Table_SEQ),
-		"lives WITH_MESSAGE and names none; write SEQ in its key, or retention: WITH_ENTITY")
-	say(timed != hour, "has rows for a time if its key begins with HOUR, and only then; write both, or neither")
-	say(timed && t.Keep == "", `does not say for how long rows are kept; write keep: "…" with the key of a policy`)
+		"has retention WITH_MESSAGE but no message seq; write SEQ in its key, or retention: WITH_ENTITY")
+	say(timed != hour, "must combine FOR_A_TIME with a key that starts with HOUR; write both, or neither")
+	say(timed && t.Keep == "", `has no TTL; write keep: "…" with a policy key`)
 
-	say(t.Submitted && !slices.Contains(t.Key, pb.Table_USER), "is submitted by people who may have no member number; write USER in its key")
-	say(t.Erase == pb.Erase_ERASE_UNSPECIFIED, "does not say what happens when a person is erased; "+
-		"write erase: DELETE, or KEEP if it names people by numbers only")
+	say(t.Submitted && !slices.Contains(t.Key, pb.Table_USER), "is submitted by users who may have no member number; write USER in its key")
+	say(t.Erase == pb.Erase_ERASE_UNSPECIFIED, "has no erase option; "+
+		"write erase: DELETE, or KEEP if it refers to users only by number")
 	if t.Person == "" {
 		return faults
 	}
@@ -110,7 +109,7 @@ func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []
 	say(keyNamesPerson(t),
 		"names a person in its key and in person: %q; leave person out", t.Person)
 	say(person == nil || person.Kind() != protoreflect.StringKind && person.Kind() != protoreflect.Uint32Kind,
-		"has person: %q, which is no field with a user id or a member number; write the name of one", t.Person)
+		"has person: %q, which is not a user id or member number field; write the name of one", t.Person)
 	say(person != nil && person.Kind() == protoreflect.StringKind && t.Erase == pb.Erase_KEEP,
 		"keeps rows with the user id in %q when that person is erased; write erase: DELETE", t.Person)
 	return faults
@@ -120,11 +119,11 @@ func keyNamesPerson(t *pb.Table) bool {
 	return slices.Contains(t.Key, pb.Table_MEMBER) || slices.Contains(t.Key, pb.Table_USER)
 }
 
-// namesPerson reports whether the rows say whom they are about. Otherwise that is the
-// user whose rows they are.
+// namesPerson reports whether a table's rows identify the user they are about. Otherwise, they are about
+// the user whose entity stores them.
 func namesPerson(t *pb.Table) bool { return t.Person != "" || keyNamesPerson(t) }
 
-// fieldAt is the field at a path such as "tell.user", or nil.
+// fieldAt returns the field at a path such as "tell.user", or nil.
 func fieldAt(d protoreflect.MessageDescriptor, path string) protoreflect.FieldDescriptor {
 	name, rest, more := strings.Cut(path, ".")
 	f := d.Fields().ByName(protoreflect.Name(name))
@@ -138,7 +137,7 @@ func fieldAt(d protoreflect.MessageDescriptor, path string) protoreflect.FieldDe
 	}
 }
 
-// fieldIn returns the field at such a path in a message, and the message that contains it.
+// fieldIn returns the field at a dotted path in m, and the message that contains it.
 func fieldIn(m protoreflect.Message, path string) (protoreflect.FieldDescriptor, protoreflect.Message) {
 	for {
 		name, rest, more := strings.Cut(path, ".")
@@ -150,14 +149,14 @@ func fieldIn(m protoreflect.Message, path string) (protoreflect.FieldDescriptor,
 	}
 }
 
-// isDurationKey reports whether a policy has a time of this key.
+// isDurationKey reports whether key names a policy duration.
 func isDurationKey(key string) bool {
 	k := policy.KeyOf(key)
 	return k != nil && k.IsDuration()
 }
 
-// hasMap reports whether a message or one inside it has a map field. The bytes
-// of a map differ from one time to the next, and a Step's must not.
+// hasMap reports whether a message contains a map field at any depth. Maps have no deterministic encoding,
+// which Steps require.
 func hasMap(d protoreflect.MessageDescriptor) bool {
 	seen := map[protoreflect.FullName]bool{}
 	var look func(protoreflect.MessageDescriptor) bool
@@ -181,41 +180,39 @@ func hasMap(d protoreflect.MessageDescriptor) bool {
 // first addition after a release increments it.
 const Contract = 1
 
-// checkSince reports what does not say since when it exists.
+// checkSince returns an error if a since option is missing or greater than Contract.
 func checkSince(what string, since uint32) error {
 	if since == 0 || since > Contract {
-		return fmt.Errorf("%s has since: %d in its option; what is new has since: %d, as entity.Contract says", what, since, Contract)
+		return fmt.Errorf("%s has since: %d in its option; new declarations use since: %d (entity.Contract)", what, since, Contract)
 	}
 	return nil
 }
 
-// Numbers from firstCustomNumber to lastCustomNumber are for features that are no part of Kith, which never
-// takes one of them. Those above are for Kith's tests.
+// Event and table numbers in this range are reserved for custom features. Kith's tests use higher numbers.
 const (
 	firstCustomNumber = 0x4000
 	lastCustomNumber  = 0x6FFF
 )
 
-// checkNumber reports an event or a table of which the next release of Kith may have the
-// number, or whose number is not for Kith.
+// checkNumber verifies that custom events and tables use the reserved range, and that built-in ones do
+// not.
 func checkNumber(what string, d protoreflect.MessageDescriptor, number uint32) error {
 	kith := isBuiltIn(d)
 	if own := firstCustomNumber <= number && number <= lastCustomNumber; own != kith {
 		return nil
 	}
 	if kith {
-		return fmt.Errorf("%s %s has the number %#02x, which is not for Kith: %#x to %#x are for the features of others", what, d.Name(), number, firstCustomNumber, lastCustomNumber)
+		return fmt.Errorf("%s %s has the number %#02x, but %#x to %#x are reserved for custom features", what, d.Name(), number, firstCustomNumber, lastCustomNumber)
 	}
-	return fmt.Errorf("%s %s has the number %#02x, which is for Kith: take one from %#x to %#x", what, d.FullName(), number, firstCustomNumber, lastCustomNumber)
+	return fmt.Errorf("%s %s has the number %#02x, which is reserved for Kith: use one from %#x to %#x", what, d.FullName(), number, firstCustomNumber, lastCustomNumber)
 }
 
-// isBuiltIn reports whether a message is Kith's own, or of its tests.
+// isBuiltIn reports whether a message is declared by Kith or its tests.
 func isBuiltIn(d protoreflect.MessageDescriptor) bool {
 	return strings.HasPrefix(string(d.ParentFile().Package()), "kith.")
 }
 
-// How many numbers a feature takes at once, so that the events and the tables of one
-// feature stand together.
+// Features allocate numbers in blocks of these sizes, so that related events and tables are adjacent.
 const (
 	eventBlock = 16
 	tableBlock = 8
@@ -226,13 +223,12 @@ type numberOwners map[uint32][]string
 
 func (n numberOwners) take(number uint32, name string) { n[number] = append(n[number], name) }
 
-// clashes returns a sentence for each number that is taken twice. The same
-// faults give the same sentences, whatever order they were found in.
+// clashes returns an error for each duplicate number, in a deterministic order.
 func (n numberOwners) clashes(kind string, block uint32) (errs []error) {
 	for _, number := range slices.Sorted(maps.Keys(n)) {
 		names := slices.Sorted(slices.Values(n[number]))
 		if len(names) < 2 || number == 0 {
-			continue // 0 is no number; who has it is told so.
+			continue // A missing number is reported separately.
 		}
 		errs = append(errs, fmt.Errorf("%s number %#02x is taken by %s: the next free number is %#02x, the next free block begins at %#02x",
 			kind, number, strings.Join(names, " and "), n.free(number, 1), n.free(number, block)))
@@ -240,8 +236,7 @@ func (n numberOwners) clashes(kind string, block uint32) (errs []error) {
 	return errs
 }
 
-// free is the first multiple of size above a number from which size numbers
-// are free.
+// free returns the start of the first unused, aligned block of size numbers after above.
 func (n numberOwners) free(above uint32, size uint32) uint32 {
 	start := above/size*size + size
 	for number := start; number < start+size; number++ {
@@ -252,7 +247,7 @@ func (n numberOwners) free(above uint32, size uint32) uint32 {
 	return start
 }
 
-// tablesOf returns the type of the rows of every table, by number.
+// tablesOf returns each table's row type, keyed by table number.
 func tablesOf(types *protoregistry.Types) map[uint32]protoreflect.MessageType {
 	tables := map[uint32]protoreflect.MessageType{}
 	for _, d := range findMessages(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {

@@ -33,28 +33,28 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		{"with a part to come", func(b *pb.Table) { b.Key = parts{99} }, "has the part 99 in its key"},
 		{"that ends twice", func(b *pb.Table) { b.Key = parts{rest, text} }, "write REST last"},
 		{"with a name too few", func(b *pb.Table) { b.Key, b.Names = parts{seq, text}, []string{"seq"} }, "has 2 parts in its key and 1 names for them"},
-		{"with one name twice", func(b *pb.Table) { b.Key = parts{text, text} }, "write names: [text, text] with a word for each"},
+		{"with one name twice", func(b *pb.Table) { b.Key = parts{text, text} }, "write names: [text, text] with unique names"},
 		{"with names", func(b *pb.Table) { b.Key, b.Names = parts{text, text}, []string{"city", "street"} }, ""},
 
 		{"with a message and none in its key", func(b *pb.Table) { b.Retention = pb.Table_WITH_MESSAGE }, "write SEQ in its key, or retention: WITH_ENTITY"},
 		{"with its message", func(b *pb.Table) { b.Retention, b.Key = pb.Table_WITH_MESSAGE, parts{member, seq} }, ""},
-		{"for a time and without one", func(b *pb.Table) { b.Retention, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "has rows for a time if its key begins with HOUR"},
-		{"by the hour and for good", func(b *pb.Table) { b.Key = parts{hour} }, "has rows for a time if its key begins with HOUR"},
-		{"for how long", func(b *pb.Table) { b.Retention, b.Key = pb.Table_FOR_A_TIME, parts{hour} }, "does not say for how long rows are kept"},
+		{"for a time and without one", func(b *pb.Table) { b.Retention, b.Keep = pb.Table_FOR_A_TIME, "request_window" }, "must combine FOR_A_TIME with a key that starts with HOUR"},
+		{"by the hour and for good", func(b *pb.Table) { b.Key = parts{hour} }, "must combine FOR_A_TIME with a key that starts with HOUR"},
+		{"for how long", func(b *pb.Table) { b.Retention, b.Key = pb.Table_FOR_A_TIME, parts{hour} }, "has no TTL"},
 		{"for a time", func(b *pb.Table) { b.Retention, b.Key, b.Keep = pb.Table_FOR_A_TIME, parts{hour}, "request_window" }, ""},
-		{"kept by what no policy has", func(b *pb.Table) { b.At, b.Keep = "at", "for_ever" }, `has keep: "for_ever", which is no time in a policy`},
-		{"kept by what is no time", func(b *pb.Table) { b.At, b.Keep = "at", "page_items" }, `has keep: "page_items", which is no time in a policy`},
-		{"kept from no time on", func(b *pb.Table) { b.Keep = "request_window" }, `does not say from when on`},
-		{"kept from what is no time", func(b *pb.Table) { b.At = "by" }, `has at: "by", which is no field with a time`},
+		{"kept by what no policy has", func(b *pb.Table) { b.At, b.Keep = "at", "for_ever" }, `has keep: "for_ever", which is not a policy duration`},
+		{"kept by what is no time", func(b *pb.Table) { b.At, b.Keep = "at", "page_items" }, `has keep: "page_items", which is not a policy duration`},
+		{"kept from no time on", func(b *pb.Table) { b.Keep = "request_window" }, `but no start time`},
+		{"kept from what is no time", func(b *pb.Table) { b.At = "by" }, `has at: "by", which is not a timestamp field`},
 		{"that says when it ends", func(b *pb.Table) { b.At = "at" }, ""},
-		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which is for retention: WITH_ENTITY"},
+		{"that says when its message ends", func(b *pb.Table) { b.At, b.Retention, b.Key = "at", pb.Table_WITH_MESSAGE, parts{seq} }, "which requires retention: WITH_ENTITY"},
 
 		{"of a person", func(b *pb.Table) { b.Person, b.Erase = "user_id", pb.Erase_DELETE }, ""},
 		{"that nobody has submitted", func(b *pb.Table) { b.Submitted = true }, "write USER in its key"},
 		{"of a member", func(b *pb.Table) { b.Person = "by" }, ""},
-		{"of nothing", func(b *pb.Table) { b.Person = "name" }, `has person: "name", which is no field with a user id or a member number`},
-		{"of a time", func(b *pb.Table) { b.Person = "at" }, `has person: "at", which is no field with a user id or a member number`},
-		{"of what is below nothing", func(b *pb.Table) { b.Person = "by.user_id" }, `has person: "by.user_id", which is no field`},
+		{"of nothing", func(b *pb.Table) { b.Person = "name" }, `has person: "name", which is not a user id or member number field`},
+		{"of a time", func(b *pb.Table) { b.Person = "at" }, `has person: "at", which is not a user id or member number field`},
+		{"of what is below nothing", func(b *pb.Table) { b.Person = "by.user_id" }, `has person: "by.user_id", which is not a user id`},
 		{"of two", func(b *pb.Table) { b.Person, b.Key = "by", parts{member} }, "names a person in its key and in person"},
 		{"that keeps a name", func(b *pb.Table) { b.Person = "user_id" }, `keeps rows with the user id in "user_id" when that person is erased; write erase: DELETE`},
 	} {
@@ -83,11 +83,11 @@ func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 		{"number 0", func(b *pb.Table) { b.Number = 0 }, "table Second has the number 0x00"},
 		{"a number that is taken", func(b *pb.Table) { b.Number = 1 }, "table number 0x01 is taken by First and Second: the next free number is 0x02, the next free block begins at 0x08"},
 		{"a number too large for a key", func(b *pb.Table) { b.Number = 0x8000 }, "table Second has the number 0x8000; it must be from 1 to 0x7fff"},
-		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; what is new has since: 1"},
+		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; new declarations use since: 1"},
 		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},
-		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second does not say what its data is kept for"},
-		{"without retention", func(b *pb.Table) { b.Retention = 0 }, "table Second does not say when a row goes; write retention: WITH_ENTITY,"},
-		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second does not say what happens when a person is erased"},
+		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second has no purpose"},
+		{"without retention", func(b *pb.Table) { b.Retention = 0 }, "table Second has no retention; write retention: WITH_ENTITY,"},
+		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second has no erase option"},
 	} {
 		second := whole(2)
 		c.change(second)
@@ -127,12 +127,12 @@ func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
 		want   string
 	}{
 		{"kith.v1", 0x3FFF, ""},
-		{"kith.v1", 0x4000, "Thing has the number 0x4000, which is not for Kith"},
+		{"kith.v1", 0x4000, "Thing has the number 0x4000, but 0x4000 to 0x6fff are reserved for custom features"},
 		{"kith.v1", 0x7000, ""},
-		{"chess", 0x3FFF, "chess.Thing has the number 0x3fff, which is for Kith: take one from 0x4000 to 0x6fff"},
+		{"chess", 0x3FFF, "chess.Thing has the number 0x3fff, which is reserved for Kith: use one from 0x4000 to 0x6fff"},
 		{"chess", 0x4000, ""},
 		{"chess", 0x6FFF, ""},
-		{"kithchess", 0x7000, "kithchess.Thing has the number 0x7000, which is for Kith"},
+		{"kithchess", 0x7000, "kithchess.Thing has the number 0x7000, which is reserved for Kith"},
 	} {
 		table, event := checkedIn(t, c.pkg, func(f *descriptorpb.FileDescriptorProto) {
 			declare(f, "Thing", pb.E_Table, &pb.Table{Number: c.number, Since: 1, Purpose: "to test", Retention: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP})

@@ -139,11 +139,11 @@ func TestRegistry_ReportsProtoMismatches(t *testing.T) {
 		{"a query that is a command", with(logs, entity.Query(func(*entity.View, *DoRequest) (*DoResponse, error) { return nil, nil })), "Counters.Do is a Query, so its rpc needs option idempotency_level = NO_SIDE_EFFECTS"},
 		{"a hook before a query", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *LookRequest) error { return nil })), "Before(kith.test.LookRequest): there is no such command"},
 		{"a hook before nothing", with(logs, entity.Command(do), entity.Before(func(*entity.Tx, *Said) error { return nil })), "there is no such command"},
-		{"a hook after no event", with(logs, entity.Command(do), entity.After(func(*entity.Tx, *DoRequest) error { return nil })), "After(kith.test.DoRequest): it is no event"},
-		{"a consumer of a signal", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pinged{}}})), "the consumer x wants Pinged, which is no event in a log"},
-		{"two consumers of one name", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "clerk"})), `the consumer "clerk" needs a name of its own`},
+		{"a hook after no event", with(logs, entity.Command(do), entity.After(func(*entity.Tx, *DoRequest) error { return nil })), "After(kith.test.DoRequest): not an event"},
+		{"a consumer of a signal", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "x", Events: []proto.Message{&Pinged{}}})), "consumer x subscribes to Pinged, which is not a durable event"},
+		{"two consumers of one name", with(logs, entity.Command(do), entity.ConsumedBy(entity.Consumer{Name: "clerk"})), `consumer name "clerk" is empty or already in use`},
 		{"a kind without rules", with(entity.Command(do)), "Counters.Mine: USER has no rules"},
-		{"a kind with rules twice", with(logs, logs, entity.Command(do)), "USER has rules already"},
+		{"a kind with rules twice", with(logs, logs, entity.Command(do)), "duplicate rules for USER"},
 	} {
 		_, err := entity.NewIn(Package, entity.Feature{Name: "x", Parts: c.parts})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -179,7 +179,7 @@ func TestRegistry_ReportsInvalidRPC(t *testing.T) {
 		"Faulty.Worded: counter_id must be a uint64",
 		"Faulty.Numbered: user_id must be a string",
 		"Faulty.Silent is a Command, so its rpc must not have option idempotency_level = NO_SIDE_EFFECTS",
-		"Faulty.Unordered: its request or reply has a map, which has no order of bytes",
+		"Faulty.Unordered: its request or reply has a map, which has no deterministic encoding",
 		"Faulty.Ageless has since: 0 in its option",
 		"Faulty.Unheard has no handler: ",
 	} {
@@ -229,7 +229,7 @@ func checkedIn(t *testing.T, pkg string, declare func(*descriptorpb.FileDescript
 // The name of a channel says whose log it is, so no two kinds have the same beginning.
 func TestRegistry_KindsHaveDistinctChannels(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
-		{"a:", "b:", ""}, {"a:", "a:", "be no other kind's (7)"}, {"a:", "b", `begin with "b"`}, {"a:", "b:c:", `begin with "b:c:"`}, {"", "", ""},
+		{"a:", "b:", ""}, {"a:", "a:", "be unique (other kind: 7)"}, {"a:", "b", `channel prefix "b"`}, {"a:", "b:c:", `channel prefix "b:c:"`}, {"", "", ""},
 	} {
 		kinds := entity.Feature{Name: "x", Parts: []entity.Part{
 			entity.Kind(7, entity.KindRules{Channel: c.first}), entity.Kind(8, entity.KindRules{Channel: c.second}),

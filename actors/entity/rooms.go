@@ -2,43 +2,44 @@ package entity
 
 import "time"
 
-// Who is in a room and how fast they speak is in no row, so that speaking writes nothing and a crash leaves nobody behind.
-// The gateway knows the first and the host the second.
+// Room presence and rate limits exist only in memory, so chatting in a room writes nothing and a crash
+// leaves no stale occupants. The gateway tracks presence, and the host tracks the rate limits.
 
 // RoomAccess holds the conditions under which the gateway admits a viewer to a room.
 type RoomAccess struct {
-	Capacity int      // the viewer gets in only while fewer people are there
-	Blocked  []uint64 // sorted numbers of the users whom the viewer does not hear
+	Capacity int      // the viewer is admitted only while the room has fewer occupants
+	Blocked  []uint64 // sorted numbers of the users whose messages the viewer does not receive
 }
 
 // RoomPresence reports which users are in which rooms.
 type RoomPresence interface {
 	// InRoom reports whether a user is in a room.
 	InRoom(room Ref, user uint64) bool
-	// Occupants returns at most limit people who have come after a ticket, oldest first, and the number of all who are there.
+	// Occupants returns up to limit occupants whose JoinOrder is greater than after, oldest first, and the
+	// total count.
 	Occupants(room Ref, after uint64, limit int) (page []Occupant, count int)
 }
 
 // Occupant is a user who is in a room.
 type Occupant struct {
 	User      string
-	JoinOrder uint64 // 1, 2, 3 … in the order of their coming
+	JoinOrder uint64 // order of arrival, starting at 1
 }
 
 // PresenceChange reports that a user connected to a node, entered a room, or left either.
 type PresenceChange struct {
 	Tenant Tenant
 	User   string
-	Room   uint64 // the number of the conversation; 0: the node itself
+	Room   uint64 // conversation number, or 0 for a connection to the node
 	Left   bool
 }
 
-// InRoom reports whether the user of this entity is in a room now. It is for queries.
+// InRoom reports whether this entity's user is in the room. It works only in queries.
 func (v *View) InRoom(room Ref) bool {
 	return v.query != nil && v.query.Rooms != nil && v.query.Rooms.InRoom(room, v.ref.ID)
 }
 
-// Occupants returns a page of those who are in this room now, and the number of all. It is for queries.
+// Occupants returns a page of this room's occupants and the total count. It works only in queries.
 func (v *View) Occupants(after uint64, limit int) (page []Occupant, count int) {
 	if v.query == nil || v.query.Rooms == nil {
 		return nil, 0
@@ -46,14 +47,16 @@ func (v *View) Occupants(after uint64, limit int) (page []Occupant, count int) {
 	return v.query.Rooms.Occupants(v.ref, after, limit)
 }
 
-// A Quota limits how often an entity sends signals. Each use adds Every to a debt, which the passing of time pays off.
+// A Quota is a rate limit on an entity's signals. It allows one use per Every on average, in bursts of up
+// to Burst.
 type Quota struct {
-	Key   uint64 // uses with the same key share their debt
+	Key   uint64 // uses with the same key share a limit
 	Every time.Duration
-	Burst int    // this use is refused if the debt is that of so many uses
+	Burst int
 	Err   *Error // returned when the quota is exhausted; its code must be Exhausted
 }
 
-// Spend makes the signals of this Step depend on a quota. If one of its quotas is used up, the host drops them and refuses
-// the command. So the command must not write anything. What is spent before an Ask is spent before anybody is asked.
+// Spend charges this Step to a quota. If the quota is exhausted, the host drops the Step's signals and
+// rejects the command, so the command must not write anything. A quota spent before an Ask is charged
+// before the ask runs.
 func (tx *Tx) Spend(q Quota) { tx.quotas = append(tx.quotas, q) }

@@ -9,10 +9,10 @@ import (
 	"strconv"
 )
 
-// A Secret has random bytes of a store, which are the key for hashing the numbers of
-// conversations, and data that must not be stored as it is (see View.KeyedHash). Whoever knows the
-// number of an open conversation can join it, so it must not be possible to compute it from its
-// creator and a request id. Tests and simulations use the zero Secret.
+// A Secret is a store's random HMAC key. It derives conversation numbers, and hashes data that must not be
+// stored in plaintext (see View.KeyedHash). Anyone who knows an open conversation's number can join it, so
+// the number must not be predictable from its creator and request id. Tests and simulations use the zero
+// Secret.
 type Secret [32]byte
 
 // DirectNumber returns the number of the direct conversation of two users, in any order.
@@ -37,10 +37,10 @@ func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
 	return s.number("created", t, user, device, requestID)
 }
 
-// HashedName returns the keyed hash that stands for an address or the like in rows, and names its entity.
-// The plus keeps it apart from all usernames.
+// HashedName returns the keyed hash that replaces an identifier, such as an email address, in rows and
+// entity names. The "+" prefix prevents collisions with usernames.
 func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
-	const bytes = 16 // So many that no two have the same.
+	const bytes = 16 // Enough to make collisions negligible.
 	return "+" + hex.EncodeToString(s.mac(purpose, t, parts...)[:bytes])
 }
 
@@ -55,14 +55,14 @@ func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {
 
 func (s Secret) mac(purpose string, t Tenant, parts ...string) []byte {
 	mac := hmac.New(sha256.New, s[:])
-	_, _ = mac.Write(hashInput(purpose, t, parts)) // A hash never fails.
+	_, _ = mac.Write(hashInput(purpose, t, parts)) // Writing to a hash never fails.
 	return mac.Sum(nil)
 }
 
-// PushKey returns the key with which a tenant signs its requests to services of Web Push (VAPID, RFC 8292). Subscriptions
-// work only with the key for which they were made, so it comes from the secret of the store that has them.
+// PushKey returns the tenant's VAPID signing key for Web Push (RFC 8292). Subscriptions are bound to this
+// key, so it is derived from the secret of the store that holds them.
 func (s Secret) PushKey(t Tenant) *ecdsa.PrivateKey {
-	for try := 0; ; try++ { // One hash in 2^32 is no key.
+	for try := 0; ; try++ { // About one hash in 2^32 is not a valid P-256 key.
 		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), s.mac("vapid", t, strconv.Itoa(try))); err == nil {
 			return key
 		}

@@ -14,45 +14,45 @@ import (
 // Env holds the inputs of a Step or query other than the rows and the call.
 type Env struct {
 	Now    time.Time      // the server's time
-	Policy *policy.Policy // the tenant's
+	Policy *policy.Policy // the tenant's policy
 
-	// SystemTime is the machine's clock, which may be right although the server does not use it.
+	// SystemTime is the machine's clock. It can differ from Now if the server does not trust it.
 	SystemTime time.Time
 
-	// RestoredAt is when the store was created or last restored, in Unix seconds. It is for Steps.
+	// RestoredAt is when the store was created or last restored, in Unix seconds. Only Steps use it.
 	RestoredAt int64
 
-	// Lags are the times when the server's time was behind, oldest first. They are for Steps.
+	// Lags lists the periods when the server's clock was behind, oldest first. Only Steps use it.
 	Lags []*ClockLag
 
-	// Incarnation is the random number of the store, which changes when it is restored. It is
-	// for queries.
+	// Incarnation is the store's random id, which changes on restore. Only queries use it.
 	Incarnation uint64
 
-	// Online reports whether a user is connected now. It is only for queries, because a Step
-	// must be a function of its rows. nil: nobody is.
+	// Online reports whether a user is connected. Only queries use it, because a Step must be a function
+	// of its rows. If nil, all users are offline.
 	Online func(Ref) bool
 
-	// Rooms knows who is in a room. It is only for queries, too. nil: nobody is.
+	// Rooms provides room presence to queries. If nil, all rooms are empty.
 	Rooms RoomPresence
 
-	// Index has the rows of the index. It is only for queries, too. nil: the node has none.
+	// Index provides the search index to queries. It is nil if the node has no index.
 	Index Reader
 
-	// LastWrite returns a commit after which nothing of an entity was written, so that queries
-	// can skip it. nil: unknown.
+	// LastWrite, if set, returns an upper bound on the revision of an entity's last write, so that queries
+	// can skip unchanged entities.
 	LastWrite func(Ref) uint64
 
-	// Watchdog is asked now and then whether a query may go on. nil: it may.
+	// Watchdog, if set, is polled during a query, and can abort it by returning an error.
 	Watchdog interface{ Check() *Error }
 
-	// Backlogged says that too much of what the caller has set off is still waiting. Then a Step that would tell is refused.
+	// Backlogged means that the caller has too many pending tells. A Step that sends a tell is then
+	// rejected.
 	Backlogged bool
 
 	// Allowance limits what a command may store.
 	Allowance Allowance
 
-	// Answers has the answers to the questions that earlier runs of this Step have asked.
+	// Answers holds the asks answered since the Step's first attempt.
 	Answers Answers
 }
 
@@ -63,26 +63,26 @@ type Outcome struct {
 	Err   *Error
 
 	Writes    []Write
-	Version   uint64 // of the entity's Memory, for Memory.MarkDurable
+	Version   uint64 // the version to pass to Memory.MarkDurable
 	Events    []*Event
 	Signals   []*Event
-	Quotas    []Quota // on which the signals depend, or the Asks
+	Quotas    []Quota // to charge before sending Signals or running Asks
 	Tells     []*Tell
-	NextTimer int64 // the earliest time of a timer that the Step has set, in Unix milliseconds; 0: none
+	NextTimer int64 // earliest timer set by the Step, in Unix milliseconds, or 0
 	Swept     []SweepCount
 
 	UploadBytes int64 // see Tx.ChargeUpload
 
-	Asks          []*PendingAsk // the Step needs these answers, and has had no effect
-	Repeat        bool          // this is the first result of a retried request
+	Asks          []*PendingAsk // if set, the Step was aborted and must rerun with the answers
+	Repeat        bool          // the request was a retry, and Reply is the stored reply
 	Duplicate     bool          // the tell was received before, or the timer no longer exists: nothing was run
 	Fault         error         // a row could not be read, and nothing was done; for the server's log
 	Panic         string        // a bug in a feature, with its stack; for the server's log
-	ExceededLimit string        // the limit that the Step has exceeded; for the server's log
+	ExceededLimit string        // name of the exceeded limit; for the server's log
 }
 
-// Step runs a command on an entity. The same rows and the same call give the same outcome. If
-// it is refused, nothing changes.
+// Step runs a command on an entity. The same rows and call always produce the same outcome. A failed
+// command changes nothing.
 func (m *Memory) Step(r *Registry, c *Call, env Env) Outcome {
 	var began *Tx
 	out := m.recoverStep(func() Outcome { return m.step(r, c, env, func(tx *Tx) { began = tx }) })
@@ -148,7 +148,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 		panic("entity: a command dropped the last event of its log")
 	}
 	if len(tx.quotas) > 0 && tx.hasWrites() {
-		panic("entity: a command that spends a quota has written, which a refusal could not take back")
+		panic("entity: a command that spends a quota must not write")
 	}
 	if tx.emptied {
 		return m.emptiedOutcome(tx, reply)
@@ -166,8 +166,7 @@ func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
 	return out
 }
 
-// emptiedOutcome returns the outcome of a Step that has deleted all rows of its entity. No result of a
-// request is stored there any more.
+// emptiedOutcome returns the outcome of a Step that called EraseAll. Its reply is not stored for retries.
 func (m *Memory) emptiedOutcome(tx *Tx, reply proto.Message) Outcome {
 	m.requests.replies, m.sweepAt = replyIndex{}, 0
 	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.nextTimer, Writes: m.applyWrites(tx, appendOutbox(nil, tx.tells))}

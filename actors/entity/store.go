@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// The node's own rows are sorted after all shards.
+// nodeShard is the pseudo-shard of the node's own rows. It sorts after all real shards.
 const nodeShard = 0xFFFF
 
 var (
@@ -24,12 +24,12 @@ func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
 // CommitMeta is the clock state and the consumer progress stored with each commit. A restarted
 // server resumes from it.
 type CommitMeta struct {
-	At             time.Time     // zero: there was no commit
-	Boot           uint64        // identifies the boot of the machine; 0: unknown
-	Uptime         time.Duration // since the boot
-	Synced         bool          // the machine's clock followed time servers
-	Refiring       bool          // timers were being recalled, because a wrong clock may have set them
-	UncertainSince int64         // since when the time may be behind, in Unix milliseconds; 0: it is not
+	At             time.Time // zero before the first commit
+	Boot           uint64    // the machine's boot id; 0 if unknown
+	Uptime         time.Duration
+	Synced         bool  // the system clock was synchronized with time servers
+	Refiring       bool  // timers were being refired after a clock correction
+	UncertainSince int64 // Unix milliseconds since which the clock may be behind, or 0
 	Lags           []*ClockLag
 	Consumers      []*Progress
 }
@@ -65,8 +65,8 @@ func ReadRevision(rows Reader) (revision uint64, m CommitMeta, err error) {
 	}, nil
 }
 
-// TenantRow returns the write that stores the number of a tenant, and Registry.RetentionHash of the policy
-// by which all of its entities were last swept.
+// TenantRow returns the write that stores a tenant's number. lives is the RetentionHash of the policy used
+// for the tenant's last full sweep.
 func TenantRow(name string, t Tenant, lives uint64) Write {
 	val, err := (&pb.TenantNumber{Number: uint32(t), Swept: lives}).MarshalVT()
 	if err != nil {
@@ -81,7 +81,7 @@ func ReadTenants(rows Reader) (map[string]Tenant, error) {
 	return known, readTenants(rows, func(name string, row *pb.TenantNumber) { known[name] = Tenant(row.Number) })
 }
 
-// ReadSwept returns, by tenant, RetentionHash of the policy by which all entities were last swept.
+// ReadSwept returns the RetentionHash of each tenant's last full sweep.
 func ReadSwept(rows Reader) (map[Tenant]uint64, error) {
 	swept := map[Tenant]uint64{}
 	return swept, readTenants(rows, func(_ string, row *pb.TenantNumber) { swept[Tenant(row.Number)] = row.Swept })
@@ -105,7 +105,7 @@ func readTenants(rows Reader, yield func(name string, row *pb.TenantNumber)) err
 	return err
 }
 
-// ClusterRow returns the write that stores a note of the cluster.
+// ClusterRow returns the write that stores a named piece of cluster state.
 func ClusterRow(name string, text []byte) Write {
 	val, err := (&pb.ClusterState{Text: text}).MarshalVT()
 	if err != nil {
@@ -114,7 +114,7 @@ func ClusterRow(name string, text []byte) Write {
 	return Write{Key: pb.ClusterStateKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
 }
 
-// ReadClusterRow returns a note of the cluster, or nil.
+// ReadClusterRow returns a value stored with ClusterRow, or nil.
 func ReadClusterRow(rows Reader, name string) ([]byte, error) {
 	var row pb.ClusterState
 	val, _, err := rows.Get(ClusterRow(name, nil).Key)
@@ -124,11 +124,12 @@ func ReadClusterRow(rows Reader, name string) ([]byte, error) {
 	return row.Text, err
 }
 
-// ErrNodeLost is for a store that has lost the node's own rows. Tenants would get each other's numbers,
-// and with them each other's data, and commits would get numbers that were used before.
+// ErrNodeLost means that the store has lost the node's own rows. Using it anyway could give one tenant
+// another's number and data, and would reuse commit numbers.
 var ErrNodeLost = errors.New("the store has lost the names of its tenants or the number of its last commit, so no server can use it; restore a backup")
 
-// CheckNode returns ErrNodeLost if there are entities of a tenant without a name, or without a commit.
+// CheckNode returns ErrNodeLost if the store contains entities but lacks their tenant's name or the last
+// commit.
 func CheckNode(rows Reader) error {
 	revision, _, revisionErr := ReadRevision(rows)
 	known, err := ReadTenants(rows)
@@ -150,8 +151,8 @@ func CheckNode(rows Reader) error {
 	return err
 }
 
-// Entities yields the entities of a tenant in a shard, from a place on, and the place after each.
-// The first place is nil.
+// Entities yields a tenant's entities in one shard, each with a cursor that resumes after it. Pass a nil
+// place to start at the beginning.
 func Entities(rows Reader, shard uint16, t Tenant, place []byte, yield func(ref Ref, next []byte) bool) error {
 	prefix := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(nil, shard), uint32(t))
 	lower, upper := max(string(place), string(prefix)), prefixEnd(prefix)
@@ -170,8 +171,8 @@ func Entities(rows Reader, shard uint16, t Tenant, place []byte, yield func(ref 
 	return nil
 }
 
-// A Snapshot is a Reader of the durable view at one moment. It must be closed once, and soon,
-// because it keeps old rows on the disk.
+// A Snapshot is a point-in-time Reader of the durable view. Close it promptly and exactly once, because it
+// keeps old rows on disk.
 type Snapshot interface {
 	Reader
 	Close() error
@@ -189,18 +190,16 @@ type Reader interface {
 	Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error
 }
 
-// A Write is a row to store or to delete. After it was created, only its revision may change,
-// which is set when it is committed.
+// A Write stores or deletes rows. It is immutable except for its revision, which is set at commit.
 type Write struct {
 	Key []byte
-	Val []byte // nil: delete the row
-	End []byte // not nil: delete every row in [Key, End)
+	Val []byte // nil deletes the row
+	End []byte // if set, deletes every row in [Key, End)
 
-	// HasRevision means that the revision of the commit is written to the eight bytes of Val after
-	// the first.
+	// HasRevision means that the commit's revision is written to Val[1:9].
 	HasRevision bool
-	// First is set if an event is rewritten before it was durable. It is the value that was
-	// emitted, whose revision is kept.
+	// First is the original value of an event that was rewritten before it became durable. The rewrite
+	// inherits its revision.
 	First []byte
 }
 

@@ -14,22 +14,21 @@ import (
 	"kith/actors/policy"
 )
 
-// A sweep deletes what an entity has no longer the right to keep: old changes and messages in its
-// log, request ids, and the rows of tables that say so (see ttlTable). Each entity that has any of
-// these has a timer for it.
+// A sweep deletes an entity's expired data: old changes and messages, stored replies, and rows with a TTL
+// (see ttlTable). Every entity with such data has a sweep timer.
 
-// maxSwept is the largest number of events that one Step of a sweep reads.
+// maxSwept limits the events or rows that one sweep Step processes.
 const maxSwept = 1000
 
-// maxSweptMessages is the same for messages. Each is read several times, and step_reads is at
-// least 2,000.
+// maxSweptMessages limits the messages per sweep Step. Each is read several times, and step_reads can be
+// as low as 2,000.
 const maxSweptMessages = 200
 
 // sweepRound is the precision of a sweep's time. Everything that expires within an hour is
 // swept together.
 const sweepRound = time.Hour
 
-// The classes of data that a sweep counts, besides the tables that it counts by their names.
+// Values of SweepCount.Class. Expired rows use their table's name.
 const (
 	SweptMessages = "messages"
 	SweptChanges  = "changes"
@@ -50,7 +49,7 @@ func (r *Registry) SweptClasses() []string {
 	return all
 }
 
-// countSwept counts one thing that a sweep deletes.
+// countSwept counts one deleted item.
 func (tx *Tx) countSwept(class string) {
 	if n := len(tx.swept); n == 0 || tx.swept[n-1].Class != class {
 		tx.swept = append(tx.swept, SweepCount{Class: class})
@@ -61,11 +60,11 @@ func (tx *Tx) countSwept(class string) {
 // sweepName is the key of the sweep's timer. It has no method.
 var sweepName pb.TimerKey
 
-// scheduleSweep sets the timer if this Step writes something that expires, and if there is
-// no earlier sweep. requests is when the first stored result expires, or zero.
+// scheduleSweep sets the sweep timer if the Step wrote data that expires before the next sweep. requests
+// is the earliest expiry of the Step's stored replies, or zero.
 func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 	var due time.Time
-	if last := m.head; len(tx.events) > 0 && last.Seq > last.Message { // It was kept by an earlier sweep because it was the last event.
+	if last := m.head; len(tx.events) > 0 && last.Seq > last.Message { // An earlier sweep may have kept this change because it was the last event.
 		at := tx.eventTime(last.Seq, last.At)
 		due = time.UnixMilli(max(at, tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli())).Add(RecoveryWindow.Of(tx.policy))
 	}
@@ -83,7 +82,7 @@ func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 	}
 	at := m.sweepTime(due)
 	if m.sweepAt != 0 && m.sweepAt <= at {
-		tx.charge(1) // As if the timer had been read, so that limits do not depend on the memory.
+		tx.charge(1) // Charge for the skipped read, so that limits do not depend on caching.
 		return
 	}
 	if row, ok := timers.Get(tx, sweepName); ok && row.At <= at {
@@ -94,21 +93,22 @@ func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 	m.sweepAt = at
 }
 
-// sweepTime returns when an entity sweeps what expires at a time: within an hour, at a
-// different second for each entity.
+// sweepTime returns when to sweep data that expires at t. Per-entity jitter spreads sweeps over the
+// following hour.
 func (m *Memory) sweepTime(t time.Time) int64 {
 	own := time.Duration(mix(m.ref.ID) % uint64(sweepRound))
 	return t.Add(sweepRound - own).Truncate(sweepRound).Add(own).UnixMilli()
 }
 
-// Sweep sweeps the entity now, for the first time after a change of the policy.
+// Sweep runs the OnChange hooks and sweeps the entity immediately. The host calls it after a policy
+// change.
 func (m *Memory) Sweep(r *Registry, env Env) Outcome {
 	return m.recoverStep(func() Outcome { return m.sweep(r, env, r.policyHooks...) })
 }
 
 // sweep deletes what has expired, and sets the timer again if there is more.
 func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
-	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, env) // Its tells may ask, within this tenant.
+	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, env) // The sweep's tells need the tenant for their asks.
 	tx.recordClockCorrection()
 	tx.dropTimer(sweepName)
 	for _, c := range changes {
@@ -117,11 +117,11 @@ func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
 		}
 	}
 	next := earlier(m.sweepChanges(tx), tx.sweepTTLTables())
-	if !next.Equal(tx.now) { // Otherwise this Step has read enough.
+	if !next.Equal(tx.now) { // If next is now, the batch is already full.
 		next = earlier(next, tx.sweepMessages())
 	}
 	if tx.err != nil {
-		panic("entity: a hook refused that old messages are deleted: " + tx.err.Msg)
+		panic("entity: a hook rejected the deletion of expired messages: " + tx.err.Msg)
 	}
 	if len(tx.events) > 0 {
 		next = earlier(next, tx.now.Add(RecoveryWindow.Of(tx.policy)))
@@ -133,7 +133,7 @@ func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
 	}
 	m.sweepAt = 0
 	if !next.IsZero() {
-		at := tx.now.UnixMilli() // There is more.
+		at := tx.now.UnixMilli() // Continue immediately if work remains.
 		if next.After(tx.now) {
 			at = m.sweepTime(next)
 		}
@@ -143,7 +143,7 @@ func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
 	return Outcome{NextTimer: tx.nextTimer, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.applyWrites(tx, extra)}
 }
 
-// earlier returns the earlier of two times. The zero time is never.
+// earlier returns the earlier of two times, treating the zero time as never.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
@@ -194,8 +194,7 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 	return next
 }
 
-// sweepMessages deletes the messages that the tenant no longer keeps. It returns when the next
-// ones expire, or zero.
+// sweepMessages deletes messages older than MessageTTL. It returns the next expiry, or zero.
 func (tx *Tx) sweepMessages() (next time.Time) {
 	life, rules := MessageTTL.Of(tx.policy), tx.reg.kinds[tx.ref.Kind]
 	if life == policy.Unlimited || rules.Expire == nil {
@@ -236,12 +235,11 @@ func (tx *Tx) sweepMessages() (next time.Time) {
 type ttlTable struct {
 	number uint32
 	rows   protoreflect.MessageType
-	at     protoreflect.FieldDescriptor // nil: the key begins with the hour
-	ttl    *policy.Key                  // nil: at is the end
+	at     protoreflect.FieldDescriptor // nil if the key starts with HOUR
+	ttl    *policy.Key                  // nil if at is the expiry time itself
 }
 
-// ttlTables returns the limited tables of entities, by number. The kernel's own are swept
-// elsewhere.
+// ttlTables returns the feature tables with a TTL, sorted by number. Kernel tables are swept separately.
 func ttlTables(tables map[uint32]protoreflect.MessageType) (all []ttlTable) {
 	for _, number := range slices.Sorted(maps.Keys(tables)) {
 		d := tables[number].Descriptor()
@@ -253,10 +251,10 @@ func ttlTables(tables map[uint32]protoreflect.MessageType) (all []ttlTable) {
 	return all
 }
 
-// Hour returns the part HOUR for the key of a row that is written at a time.
+// Hour returns the HOUR key part for a row written at t. It identifies an 8-hour bucket.
 func Hour(t time.Time) uint32 { return bucketOf(t) }
 
-// RetentionHash returns a hash of the times in a policy for which entities keep their data.
+// RetentionHash returns a hash of a policy's retention periods.
 func (r *Registry) RetentionHash(p *policy.Policy) uint64 {
 	h := fnv.New64a()
 	spans := []time.Duration{MessageTTL.Of(p), RecoveryWindow.Of(p), RequestWindow.Of(p)}
@@ -276,7 +274,7 @@ func (r *Registry) RetentionHash(p *policy.Policy) uint64 {
 
 func (l *ttlTable) name() string { return string(l.rows.Descriptor().Name()) }
 
-// expiresAt returns when a row is deleted, or zero if it stays.
+// expiresAt returns when a row expires, or zero if it never does.
 func (l *ttlTable) expiresAt(tx *Tx, key Key, row proto.Message) time.Time {
 	keep := time.Duration(0)
 	if l.ttl != nil {
@@ -293,14 +291,13 @@ func (l *ttlTable) expiresAt(tx *Tx, key Key, row proto.Message) time.Time {
 	if at == 0 {
 		return time.Time{}
 	}
-	if l.ttl != nil && at <= tx.now.UnixMilli() { // It says when the row was written.
+	if l.ttl != nil && at <= tx.now.UnixMilli() { // at is the write time, so correct it for clock lag.
 		at = tx.correctedTime(at)
 	}
 	return time.UnixMilli(at).Add(keep)
 }
 
-// firstExpiry returns when the first of the limited rows ends that this Step has written, or
-// zero.
+// firstExpiry returns the earliest expiry among the rows that this Step wrote, or zero.
 func (tx *Tx) firstExpiry() (first time.Time) {
 	if len(tx.touched) == 0 {
 		return first
@@ -320,8 +317,7 @@ func (tx *Tx) firstExpiry() (first time.Time) {
 	return first
 }
 
-// sweepTTLTables deletes the limited rows that have ended. It returns when the next ones end, or
-// zero.
+// sweepTTLTables deletes expired rows. It returns the next expiry, or zero.
 func (tx *Tx) sweepTTLTables() (next time.Time) {
 	for i := range tx.reg.ttlTables {
 		l := &tx.reg.ttlTables[i]
@@ -338,7 +334,7 @@ func (tx *Tx) sweepTTLTables() (next time.Time) {
 			ends := l.expiresAt(tx, Key(key[len(start):]), row)
 			if ends.IsZero() || ends.After(tx.now) {
 				next = earlier(next, ends)
-				return l.at != nil // The keys are in the order of their hours.
+				return l.at != nil // HOUR keys sort by expiry, so those tables can stop here.
 			}
 			tx.put(l.number, key, &slot{})
 			tx.countSwept(l.name())

@@ -10,11 +10,11 @@ import (
 	"kith/actors/pb"
 )
 
-// A Table has the rows of one type of an entity. The type of its keys is generated from the
-// (table) option of the rows.
+// A Table provides typed access to an entity's rows of type T. The key type K is generated from T's
+// (table) option.
 type Table[K keyOf[K, M], T any, M rowOf[T]] struct{ tableBase[T, M] }
 
-// keyOf is a generated type of keys for the rows M.
+// keyOf is the constraint for the generated key type of row type M.
 type keyOf[K, M any] interface {
 	AppendTo(Key) Key
 	TakeFrom(Key) (K, Key)
@@ -44,7 +44,7 @@ func (t Table[K, T, M]) Has(r Viewer, k K) bool {
 	return ok
 }
 
-// Any reports whether there is a row whose key starts with prefix; nil: any row.
+// Any reports whether any row's key starts with prefix. A nil prefix matches all rows.
 func (t Table[K, T, M]) Any(r Viewer, prefix pb.Prefix[K]) bool {
 	for range t.Scan(r, prefix) {
 		return true
@@ -52,7 +52,7 @@ func (t Table[K, T, M]) Any(r Viewer, prefix pb.Prefix[K]) bool {
 	return false
 }
 
-// Count returns the number of rows whose keys start with prefix; nil: all rows. It reads each of them.
+// Count reads and counts the rows whose keys start with prefix. A nil prefix matches all rows.
 func (t Table[K, T, M]) Count(r Viewer, prefix pb.Prefix[K]) (n int) {
 	for range t.Scan(r, prefix) {
 		n++
@@ -66,16 +66,15 @@ func (t Table[K, T, M]) Edit(r Viewer, k K) M {
 	return t.edit(t.Get(r, k))
 }
 
-// Scan yields the rows whose keys start with prefix, in the order of their keys; nil: all
-// rows. There are generated functions for the prefixes of each table.
+// Scan yields the rows whose keys start with prefix, in key order. A nil prefix matches all rows. Each
+// table has generated prefix constructors.
 func (t Table[K, T, M]) Scan(r Viewer, prefix pb.Prefix[K]) iter.Seq2[K, M] {
 	v := r.view()
 	lower := rowKey(nil, v.ref, t.num, Key(prefix))
 	return t.scan(v, lower, prefixEnd(lower), false)
 }
 
-// ScanAfter is Scan that begins after the key last, for pages. The zero key is before all
-// rows.
+// ScanAfter is like Scan, but resumes after the key last. The zero key sorts before all rows.
 func (t Table[K, T, M]) ScanAfter(r Viewer, prefix pb.Prefix[K], last K) iter.Seq2[K, M] {
 	v := r.view()
 	lower := last.AppendTo(rowKey(nil, v.ref, t.num, nil))
@@ -88,7 +87,7 @@ func (t Table[K, T, M]) ScanRange(r Viewer, from, to K) iter.Seq2[K, M] {
 	return t.scan(v, from.AppendTo(rowKey(nil, v.ref, t.num, nil)), to.AppendTo(rowKey(nil, v.ref, t.num, nil)), false)
 }
 
-// ScanBefore yields the rows whose keys are smaller than a key, the largest first.
+// ScanBefore yields the rows whose keys are less than key, in descending order.
 func (t Table[K, T, M]) ScanBefore(r Viewer, key K) iter.Seq2[K, M] {
 	v := r.view()
 	return t.scan(v, rowKey(nil, v.ref, t.num, nil), key.AppendTo(rowKey(nil, v.ref, t.num, nil)), true)
@@ -139,8 +138,8 @@ type Row[T any, M rowOf[T]] struct{ tableBase[T, M] }
 // OneRow returns the table whose only row is of type T.
 func OneRow[T any, M rowOf[T]]() Row[T, M] { return Row[T, M]{newTableBase[T, M]()} }
 
-// Get returns the row, and whether there is one, as Table.Get does. To read it again costs nothing until another
-// such row is read: each hook of a message looks what type its conversation is.
+// Get is like Table.Get. Consecutive reads of the same Row are cached and free, because every message hook
+// checks the conversation's type.
 func (t Row[T, M]) Get(r Viewer) (M, bool) {
 	v := r.view()
 	if v.lastTable != t.num {
@@ -169,7 +168,7 @@ func (t Row[T, M]) Delete(tx *Tx) { tx.put(t.num, tx.key(t.num, nil), &slot{}) }
 // tableBase is the part that Table and Row share.
 type tableBase[T any, M rowOf[T]] struct {
 	num         uint32
-	revisionTag byte // rows begin with this tag and the revision of their commit; 0: they have no revision
+	revisionTag byte // protobuf tag of the leading revision field; 0 if the table is not revisioned
 }
 
 func newTableBase[T any, M rowOf[T]]() tableBase[T, M] {
@@ -215,8 +214,8 @@ func (f tableBase[T, M]) put(tx *Tx, key []byte, row M) {
 	tx.put(f.num, key, &slot{val: val, msg: row, hasRevision: f.revisionTag != 0})
 }
 
-// revisionBytes is the beginning of a row with a revision: the tag of the field revision, a
-// fixed64, and the eight bytes of the revision, which the commit queue fills in.
+// revisionBytes is the size of a revisioned row's prefix: a fixed64 tag and the 8-byte revision, which is
+// filled in at commit.
 const revisionBytes = 9
 
 // revisionTag returns the tag of the field revision, or 0 if the table has none.
@@ -227,9 +226,8 @@ func revisionTag(d protoreflect.MessageDescriptor) byte {
 	return byte(protowire.EncodeTag(d.Fields().ByName("revision").Number(), protowire.Fixed64Type))
 }
 
-// decode returns the decoded row of a slot, and caches it there. Commands see no revisions,
-// because a row that is not durable has none yet, and the result must not depend on what is
-// in memory.
+// decode decodes a slot's row and caches the result. It hides revisions from commands, because pending
+// rows have none yet and a Step must not depend on which rows are pending.
 func (f tableBase[T, M]) decode(v *View, s *slot) M {
 	if s.msg != nil {
 		return s.msg.(M)
@@ -256,8 +254,8 @@ func clone[T any, M rowOf[T]](m M) M {
 // A slot is a row in memory. If val is nil, the row does not exist.
 type slot struct {
 	val         []byte
-	msg         Message // the decoded row; nil: not decoded yet
-	version     uint64  // of the Step that wrote it; 0: it was read from the store
+	msg         Message // the decoded row; nil until first use
+	version     uint64  // version of the Step that wrote the row; 0 if read from the store
 	hasRevision bool    // val begins with a revision, which is set when the row is committed
 }
 

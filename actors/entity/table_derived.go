@@ -2,22 +2,20 @@ package entity
 
 import "slices"
 
-// A Derived is a value that is computed from the rows of one table, and kept in memory until
-// a row of that table changes. Like a row, it must not be modified. Queries always compute
-// it.
+// A Derived is a value computed from one table, and cached until that table changes. Like a row, it must
+// not be modified. Queries bypass the cache.
 type Derived[V any] struct {
 	table uint32
 	from  func(Viewer) V
 }
 
-// NewDerived returns the value that from computes. from may read only table.
+// NewDerived declares a value that the function from computes. The function must not read other tables.
 func NewDerived[V any](table interface{ number() uint32 }, from func(Viewer) V) *Derived[V] {
 	return &Derived[V]{table.number(), from}
 }
 
-// derivedValue has a computed value and the number of rows that were read for it. Each Step that
-// uses the value is charged these rows, so that its limits do not depend on what is in
-// memory.
+// derivedValue is a cached value and the number of rows read to compute it. Every Step that uses it is
+// charged for those rows, so that limits do not depend on caching.
 type derivedValue struct {
 	value any
 	rows  int

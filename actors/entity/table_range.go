@@ -8,8 +8,8 @@ import (
 
 // rangeDelete is a range of keys that is deleted with one write.
 type rangeDelete struct {
-	lower, upper []byte // upper nil: to the end
-	version      uint64 // the Step that deleted it; 0: this one
+	lower, upper []byte // a nil upper is unbounded
+	version      uint64 // version of the deleting Step; 0 for the current Step
 }
 
 func inRangeDeletes(rangeDeletes []rangeDelete, key []byte) bool {
@@ -21,8 +21,8 @@ func inRangeDeletes(rangeDeletes []rangeDelete, key []byte) bool {
 	return false
 }
 
-// deleteRange deletes a range of rows, including those that this Step has written. Rows that
-// it writes there afterwards stay, because range deletes are written first.
+// deleteRange deletes a range of rows, including any that this Step has written so far. Later writes to
+// the range survive, because range deletes are committed first.
 func (tx *Tx) deleteRange(lower, upper []byte) {
 	tx.chargeWrite()
 	for key := range tx.local {
@@ -33,13 +33,13 @@ func (tx *Tx) deleteRange(lower, upper []byte) {
 	tx.rangeDeletes, tx.lastTable = append(tx.rangeDeletes, rangeDelete{lower: lower, upper: upper}), 0
 }
 
-// Drop deletes the events in [from, through] from the entity's log, as one write. Devices
-// that have not received them can no longer recover. The last event of the log is kept,
-// because it has the last seq.
+// Drop deletes the events in [from, through] with one write. Devices that missed them can no longer
+// recover. A Step that drops the log's last event must emit a new one, because that row holds the last
+// seq.
 func (tx *Tx) Drop(from, through uint64) { tx.drop(from, through, through) }
 
-// DropUnreadable deletes events that no member may read any more, as one write. So devices that have not
-// received them can still recover.
+// DropUnreadable is like Drop for events that no member can read anymore. Devices that missed them can
+// still recover.
 func (tx *Tx) DropUnreadable(from, through uint64) { tx.drop(from, through, 0) }
 
 // DropMessages deletes the messages in [from, through] from the entity's log. Changes among
@@ -103,10 +103,10 @@ func (m *Memory) applyRangeDelete(c rangeDelete) Write {
 	return Write{Key: c.lower, End: c.upper}
 }
 
-// floors has the seq from which on the log of an entity is complete.
+// floors stores the seq from which an entity's log is complete.
 var floors = OneRow[pb.LogFloor]()
 
-// Floor returns the seq from which on a device can recover. Changes before it are deleted.
+// Floor returns the earliest seq from which a device can recover. Earlier changes have been deleted.
 func (v *View) Floor() uint64 {
 	floor, _ := floors.Get(v)
 	return max(1, floor.GetHeard())

@@ -14,10 +14,10 @@ import (
 // The receiver stores the last number from each sender, so it is never run twice.
 type Tell struct {
 	From     Ref
-	Number   uint64 // 1, 2, 3 … for each sender
+	Number   uint64 // per-sender sequence number, starting at 1
 	Call     Call   // Method is nil if it is unknown, if the request cannot be decoded, or for a consumer
 	At       time.Time
-	Replayed bool // it is a replayed dead letter, so it may come after later tells
+	Replayed bool // a replayed dead letter, which may arrive out of order
 
 	// Unknown means that this server does not know the method or the consumer. A newer or an
 	// older version may.
@@ -33,8 +33,7 @@ var (
 	deadLetters = TableBy[pb.DeadLetterKey]()
 )
 
-// Tell sends a command to another entity, after commit. It is made for the
-// caller of this Step.
+// Tell sends a command to another entity after the commit, on behalf of this Step's caller.
 func (tx *Tx) Tell(to Ref, req Message) {
 	if to == tx.ref {
 		panic("entity: an entity must use Continue to tell itself something")
@@ -44,15 +43,15 @@ func (tx *Tx) Tell(to Ref, req Message) {
 	}
 }
 
-// Continue sends a command to the same entity, after commit, so that long work is split into
-// several Steps and other calls can run in between. req says where to continue.
+// Continue sends a command to the same entity after the commit. Use it to split a long job into Steps, so
+// that other calls can run in between. req should carry the job's cursor.
 func (tx *Tx) Continue(req Message) { tx.send(tx.ref, req) }
 
-// IsTell reports whether the command is a tell. Nobody reads its reply, and while it is refused as
-// overloaded, all later tells of its sender wait.
+// IsTell reports whether the command arrived as a tell. A tell's reply is discarded, and an Overloaded
+// error blocks the sender's later tells until a retry succeeds.
 func (tx *Tx) IsTell() bool { return tx.isTell }
 
-// nextTell is the number of the next tell.
+// nextTell allocates the next tell number.
 func (tx *Tx) nextTell() uint64 {
 	head := outboxHead.Edit(tx)
 	head.Number++
@@ -80,8 +79,8 @@ func (tx *Tx) send(to Ref, req Message) {
 	tx.tells = append(tx.tells, t)
 }
 
-// Receive runs a tell on its receiver, unless that has received it before. A tell that is
-// refused counts as received, and is not retried. One that is overloaded or panics does not.
+// Receive runs a tell, unless it is a duplicate. A rejected tell counts as delivered. A tell that panics
+// or fails with Overloaded does not, and can be retried.
 func (m *Memory) Receive(r *Registry, t *Tell, env Env) Outcome {
 	return m.recoverStep(func() Outcome {
 		remember := func(tx *Tx) {
@@ -106,8 +105,8 @@ func (m *Memory) Receive(r *Registry, t *Tell, env Env) Outcome {
 	})
 }
 
-// inboxKey returns the key of the row that notes that this tell was received. There is one
-// row for each sender, and one for each replayed tell, because these come out of order.
+// inboxKey returns the key of the row that deduplicates this tell. There is one row per sender, plus one
+// per replayed tell, because replays arrive out of order.
 func (t *Tell) inboxKey() pb.InboxPositionKey {
 	k := pb.InboxPositionKey{From: t.From.key()}
 	if t.Replayed {
@@ -129,8 +128,8 @@ func (m *Memory) DeleteInboxRow(r *Registry, t *Tell, env Env) Outcome {
 	})
 }
 
-// systemPrefix returns the beginning of the keys of rows that belong to a shard and to no
-// entity. They are sorted before all entities of the shard.
+// systemPrefix returns the key prefix of a table that belongs to a shard rather than an entity. It sorts
+// before the shard's entities.
 func systemPrefix(shard uint16, table uint32) []byte {
 	b := binary.BigEndian.AppendUint16(nil, shard)
 	return tableKey(append(b, 0, 0, 0, 0, 0), table) // tenant 0, kind 0
@@ -153,10 +152,10 @@ func appendOutbox(writes []Write, tells []*Tell) []Write {
 	return writes
 }
 
-// Done returns the writes that delete a tell which was received.
+// Done returns the writes that remove a delivered tell from the outbox.
 func (t *Tell) Done() []Write { return []Write{{Key: t.key(outbox.num)}} }
 
-// DeadLetter returns the writes that make a tell a dead letter.
+// DeadLetter returns the writes that move a tell from the outbox to the dead letters.
 func (t *Tell) DeadLetter(reason string, now time.Time) []Write {
 	val, err := (&pb.DeadLetter{Tell: t.row, Reason: reason, ParkedAt: now.UnixMilli()}).MarshalVT()
 	if err != nil {
@@ -183,8 +182,7 @@ func parseOutbox(val []byte) (*pb.Outbox, error) {
 	return row, row.UnmarshalVT(val)
 }
 
-// OutboxAfter calls yield with the tells that follow one in the outbox, for the same pair of
-// entities, in order.
+// OutboxAfter yields the tells that follow t and have the same sender and receiver, in order.
 func (r *Registry) OutboxAfter(rows Reader, t *Tell, yield func(*Tell) bool) error {
 	prefix := systemPrefix(t.From.Shard(), outbox.num)
 	last := t.key(outbox.num)
@@ -233,7 +231,7 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 	from := refOf(key.From)
 	t := &Tell{From: from, Number: key.Number, row: row, At: time.UnixMilli(row.At), Replayed: row.Again}
 	t.Call = Call{To: refOf(key.To), Caller: Caller{Tenant: from.Tenant, User: row.User, Number: row.UserNumber, Device: row.Device}}
-	if t.Call.To.IsExternal() { // It is an event for a consumer: see RetryTell.
+	if t.Call.To.IsExternal() { // A consumer's event; see RetryTell.
 		t.Unknown = r.consumers[row.Method] == nil
 		return t
 	}
@@ -251,11 +249,11 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 // omits the request and the caller.
 type DeadLetter struct {
 	From, To Ref
-	Number   uint64 // of the tell
+	Number   uint64 // Tell.Number
 	Method   string
 	Reason   string
 	Sent     time.Time
-	ParkedAt time.Time // zero: it is no dead letter, but has an unknown method
+	ParkedAt time.Time // zero if the command is still queued with an unknown method
 }
 
 // ReadDeadLetters calls yield with every dead letter of a shard, by sender, receiver
@@ -306,7 +304,7 @@ func (r *Registry) ReadUnknown(rows Reader, shard uint16, yield func(DeadLetter)
 	})
 }
 
-// HasTimerMethod reports whether this server has the method of a timer.
+// HasTimerMethod reports whether this server implements a timer's method.
 func (r *Registry) HasTimerMethod(d *DueTimer) bool {
 	method := d.Method()
 	return method == "" || r.byName[method] != nil
@@ -316,11 +314,11 @@ func (r *Registry) HasTimerMethod(d *DueTimer) bool {
 // last tell from one sender, so the scan visits every entity. The zero value starts at the
 // beginning.
 type InboxScan struct {
-	First uint16 // the shard with which it begins
+	First uint16 // the shard to scan first
 	Done  bool
 
-	shards uint16 // that were searched
-	place  []byte // in the next one; nil: its beginning
+	shards uint16 // number of finished shards
+	place  []byte // cursor in the current shard; nil at its start
 }
 
 // Next performs at most the given number of seeks, and yields the tell to pass to DeleteInboxRow
@@ -330,7 +328,7 @@ func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) 
 		shard := binary.BigEndian.AppendUint16(nil, (s.First+s.shards)%Shards)
 		lower := s.place
 		if lower == nil {
-			lower = binary.BigEndian.AppendUint32(bytes.Clone(shard), 1) // The rows of the shard itself have tenant 0.
+			lower = binary.BigEndian.AppendUint32(bytes.Clone(shard), 1) // Skip the shard's own rows, which have tenant 0.
 		}
 		s.place = nil
 		err = rows.Scan(lower, prefixEnd(shard), false, func(key, val []byte) bool {
@@ -343,7 +341,7 @@ func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) 
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("search the notes of tells: %w", err)
+		return fmt.Errorf("scan inbox rows: %w", err)
 	}
 	return nil
 }

@@ -15,11 +15,11 @@ var (
 // DueTimer is an entry of the timer index, which is sorted by due time.
 type DueTimer struct {
 	Ref  Ref
-	At   int64 // unix milliseconds
+	At   int64 // Unix milliseconds
 	name pb.TimerKey
 }
 
-// Method returns the name of the timer's command; empty: a sweep.
+// Method returns the name of the timer's command, or "" for a sweep.
 func (d *DueTimer) Method() string { return d.name.Method }
 
 // Name returns a string that identifies the timer within its entity.
@@ -31,21 +31,21 @@ func (d *DueTimer) indexKey() []byte {
 	return k.AppendTo(systemPrefix(d.Ref.Shard(), timerIndex.num))
 }
 
-// TellAt sets a timer: at a time, the entity runs a command for the caller of this Step. It
-// takes effect exactly once, within about a second. A timer with the same command and key is
-// replaced. A time in the past means now.
+// TellAt sets a timer that runs req on this entity, on behalf of this Step's caller. It takes effect
+// exactly once, within about a second of when, or immediately if when is in the past. It replaces any
+// timer with the same command and key.
 //
-// The command may run early: after a clock that was ahead was corrected, every timer runs
-// once, because it may have been set by that clock. If the time matters, the command must
-// check tx.Now() and set the timer again.
+// A timer can fire early: when a clock that was ahead is corrected, every timer fires once. If the time
+// matters, the command must check tx.Now() and reschedule itself.
 func (tx *Tx) TellAt(key Key, when time.Time, req Message) { tx.tellAt(key, when, req, tx.caller) }
 
-// Soon is the time for a timer that goes on with long work, about a second after this Step. It is for work that people can begin
-// again and again: each Continue is carried out, but a timer replaces the one with its key, so there is one walk at a time.
-func (tx *Tx) Soon() time.Time { return tx.now.Add(time.Millisecond) } // Later than the timer that may be running now.
+// Soon returns a time for TellAt that continues a long job within about a second. Prefer it to Continue
+// for jobs that users can restart: every Continue runs, whereas a timer replaces its predecessor, so only
+// one instance of the job is active.
+func (tx *Tx) Soon() time.Time { return tx.now.Add(time.Millisecond) } // Must be later than the timer now firing.
 
-// TellAtAnonymous is TellAt for a command that needs no caller. The timer names nobody, so any Step can set it, also
-// a late tell of somebody who was erased.
+// TellAtAnonymous is like TellAt, but stores no caller. It is safe in any Step, including a late tell from
+// an erased user.
 func (tx *Tx) TellAtAnonymous(key Key, when time.Time, req Message) {
 	tx.tellAt(key, when, req, Caller{})
 }
@@ -81,7 +81,7 @@ func (tx *Tx) method(req Message) *Method {
 
 func (tx *Tx) setTimer(name pb.TimerKey, row *pb.Timer) {
 	if tx.dropTimer(name) == row.At {
-		tx.index = tx.index[:len(tx.index)-1] // Its row in the index stays.
+		tx.index = tx.index[:len(tx.index)-1] // The time is unchanged, so keep the index row.
 	} else {
 		d := DueTimer{tx.ref, row.At, name}
 		tx.chargeWrite()
@@ -106,8 +106,8 @@ func (tx *Tx) dropTimer(name pb.TimerKey) (at int64) {
 	return old.At
 }
 
-// Fire runs the command of a timer, unless it has run before, or the timer was replaced or
-// cancelled. A refused command counts as run. If it is overloaded or panics, the timer stays.
+// Fire runs a timer's command, unless the timer has already fired or was replaced or canceled. A rejected
+// command consumes the timer. A panic or an Overloaded error leaves it in place.
 func (m *Memory) Fire(r *Registry, d *DueTimer, env Env) Outcome {
 	return m.recoverStep(func() Outcome {
 		tx := m.begin(r, &Call{To: d.Ref}, env)
@@ -147,8 +147,7 @@ func timerCall(r *Registry, d *DueTimer, row *pb.Timer) *Call {
 	return &Call{Method: method, To: d.Ref, Caller: caller, Req: req}
 }
 
-// DeadLetterTimer makes a timer whose command cannot be run a dead letter, as a tell from the entity
-// to itself.
+// DeadLetterTimer converts a failing timer to a dead letter addressed from the entity to itself.
 func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, env Env) Outcome {
 	return m.recoverStep(func() Outcome {
 		tx := m.begin(r, &Call{To: d.Ref}, env)
@@ -157,16 +156,16 @@ func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, env En
 			return Outcome{}
 		}
 		tx.dropTimer(d.name)
-		m.sweepAt = 0 // It may have been the sweep.
+		m.sweepAt = 0 // The timer may have been the sweep timer.
 		t := &Tell{From: d.Ref, Number: tx.nextTell(), Call: Call{To: d.Ref}, row: &pb.Outbox{
 			Method: d.Method(), User: row.User, UserNumber: row.UserNumber, Device: row.Device, Request: row.Request, At: row.At,
 		}}
-		return Outcome{Writes: m.applyWrites(tx, t.DeadLetter(reason, tx.now)[1:])} // Without the deletion from the outbox.
+		return Outcome{Writes: m.applyWrites(tx, t.DeadLetter(reason, tx.now)[1:])} // There is no outbox row to delete.
 	})
 }
 
-// DueTimers calls yield with the timers of a shard that are due, in the order of their times,
-// until it returns false. It returns the time of the next one, in Unix milliseconds, or 0.
+// DueTimers yields a shard's due timers, earliest first, until yield returns false. It returns the time of
+// the next timer in Unix milliseconds, or 0.
 func DueTimers(rows Reader, shard uint16, now time.Time, yield func(DueTimer) bool) (next int64, err error) {
 	prefix := systemPrefix(shard, timerIndex.num)
 	err = rows.Scan(prefix, prefixEnd(prefix), false, func(key, _ []byte) bool {
@@ -180,8 +179,8 @@ func DueTimers(rows Reader, shard uint16, now time.Time, yield func(DueTimer) bo
 	return next, err
 }
 
-// TimersAfter calls yield with the timers of a shard after another one, due or not, until it
-// returns false. If last is nil, it begins with the first one.
+// TimersAfter yields a shard's timers that follow last, whether due or not, until yield returns false. A
+// nil last starts at the beginning.
 func TimersAfter(rows Reader, shard uint16, last *DueTimer, yield func(DueTimer) bool) error {
 	prefix := systemPrefix(shard, timerIndex.num)
 	from := prefix
@@ -198,11 +197,12 @@ func dueOf(k Key) DueTimer {
 	return DueTimer{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
 }
 
-// WaitUntil is TellAt for a wait in which somebody can stop what cannot be undone. The wait begins at MaxNow.
-// The command calls this again, and acts only if the wait is over.
+// WaitUntil enforces a grace period during which an irreversible action can be canceled. Start the period
+// at MaxNow. WaitUntil schedules req, whose handler must call WaitUntil again and act only if over is
+// true.
 //
-// It returns the end, which may have moved. After a restore the wait begins again, because it may have been
-// stopped since the backup. If the clock was wrong at its beginning, it ends after two waits at most.
+// It returns the adjusted deadline. A restore restarts the period, because the backup may predate a
+// cancellation. If the clock was wrong at the start, the period lasts at most twice wait.
 func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved time.Time, over bool) {
 	if again := tx.RestoredAt().Add(wait); end.Before(again) {
 		end = again
@@ -211,12 +211,13 @@ func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved t
 		end = latest
 	}
 	if over = !tx.now.Before(end); !over {
-		tx.TellAt(nil, tx.now.Add(min(end.Sub(tx.now), max(wait, time.Hour))), req) // Without a wait it must not spin.
+		tx.TellAt(nil, tx.now.Add(min(end.Sub(tx.now), max(wait, time.Hour))), req) // The one-hour floor prevents spinning if wait is zero.
 	}
 	return end, over
 }
 
-// RestoredAt returns when the store was created or last restored. What people did before may be missing.
+// RestoredAt returns when the store was created or last restored. User actions from before that time may
+// have been lost.
 func (tx *Tx) RestoredAt() time.Time {
 	if at := time.Unix(tx.restored, 0); !at.After(tx.MaxNow()) {
 		return at

@@ -7,7 +7,7 @@ import (
 	_ "time/tzdata" // Small containers have no zones.
 )
 
-// zones has the time zones that were used, by name. There are about 600.
+// zones caches time zones by name. Only about 600 exist, so it needs no eviction.
 var zones sync.Map
 
 // Zone returns the time zone with a name like "Europe/Berlin", or nil. The empty name is UTC.
@@ -26,5 +26,5 @@ func Zone(name string) *time.Location {
 	return zone
 }
 
-// zoneName keeps out other paths to the same file, of which there are any number.
+// zoneName rejects alternative paths to the same zone file, which would let the cache grow without limit.
 var zoneName = regexp.MustCompile(`^([A-Z][\w+-]{0,31}(/[A-Z][\w+-]{0,31}){0,2})?$`)

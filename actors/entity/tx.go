@@ -12,8 +12,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A Tx reads and writes one entity. Either all of its writes are committed, or none. Nothing may
-// keep it, or its View, after its Step.
+// A Tx is an atomic transaction on one entity. Do not retain it or its View after the Step.
 type Tx struct {
 	View
 	memory   *Memory
@@ -22,7 +21,7 @@ type Tx struct {
 	restored int64            // Env.RestoredAt
 	lags     []*ClockLag      // Env.Lags
 	local    map[string]*slot // rows that this Step wrote
-	order    []string         // their keys, in order of first writing
+	order    []string         // keys of local, in order of first write
 	touched  []uint32         // tables that this Step wrote
 	derived  []any            // the Derived values that this Step has been charged for
 
@@ -33,23 +32,23 @@ type Tx struct {
 	signals   []*Event
 	quotas    []Quota
 	tells     []*Tell
-	index     []Write         // to the index of timers, and to dead letters
+	index     []Write         // writes to the timer index and dead letters
 	anonymous bool            // the current event has no author
-	lastFor   uint64          // the user for whom the current event is the last one; 0: nobody
+	lastFor   uint64          // LastFor of the event being emitted
 	dropped   uint64          // the last event that this Step has deleted
-	nextTimer int64           // the earliest time of a timer that this Step has set, in Unix milliseconds; 0: none
+	nextTimer int64           // earliest timer set by this Step, in Unix milliseconds, or 0
 	removed   []seqRange      // events that this Step has rewritten or deleted
-	saved     []requestRecord // the answers to requests that these events had
+	saved     []requestRecord // inline replies preserved from removed events
 	swept     []SweepCount
-	err       *Error  // of the first After hook that refused
+	err       *Error  // first error from an After hook
 	isTell    bool    // the command is a tell
 	emptied   bool    // this Step has deleted all rows of the entity
-	answers   Answers // to the questions of earlier runs of this Step
+	answers   Answers // Env.Answers
 
 	allowance   Allowance // Env.Allowance
 	uploadBytes int64     // charged by this Step
 
-	// The first elements of logged and derived: most Steps emit one event.
+	// Inline storage for logged and derived. It avoids allocations, since most Steps emit one event.
 	firstLogged  [1]eventRow
 	firstDerived [2]any
 }
@@ -60,7 +59,7 @@ type eventRow struct {
 	val         []byte
 	hasRevision bool   // its revision is set when it is committed
 	first       []byte // the row that was emitted, if it was rewritten before it was durable
-	version     uint64 // of the Step that wrote it; 0: the current one, or it is durable
+	version     uint64 // version of the Step that wrote it; 0 for the current Step or a durable row
 }
 
 // revision returns the revision, or 0 if it is not committed yet.
@@ -71,10 +70,11 @@ func (l *eventRow) revision() uint64 {
 	return getRevision(l.val)
 }
 
-// txPool has empty ones. A Tx was more than a quarter of the garbage of a message, and a used one is still in the processor's cache.
+// txPool recycles transactions. Without it, the Tx is over a quarter of the garbage per message. A
+// recycled Tx is also still in the CPU cache.
 var txPool = sync.Pool{New: func() any { return new(Tx) }}
 
-// end gives the Tx to a later Step. One that has failed is left to the garbage collector.
+// end returns the Tx to the pool. Failed Steps skip this, and leave it to the garbage collector.
 func (tx *Tx) end() {
 	tx.memory.scratch = tx.scratch
 	*tx = Tx{}
@@ -94,7 +94,7 @@ func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
 	return tx
 }
 
-// get returns a row, with the writes of this Step.
+// get returns a row, reflecting this Step's writes.
 func (tx *Tx) get(key []byte) *slot {
 	if s, ok := tx.local[string(key)]; ok {
 		return s
@@ -105,7 +105,7 @@ func (tx *Tx) get(key []byte) *slot {
 	return tx.memory.get(key)
 }
 
-// scan scans the rows, with the writes of this Step.
+// scan yields a range of rows, reflecting this Step's writes.
 func (tx *Tx) scan(lower, upper []byte, reverse bool, yield func([]byte, *slot) bool) {
 	over := map[string]*slot{}
 	for k, s := range tx.local {
@@ -131,7 +131,7 @@ func (tx *Tx) put(table uint32, key []byte, s *slot) {
 	tx.local[k] = s
 }
 
-// touch notes that this Step writes to a table.
+// touch marks a table as written by this Step.
 func (tx *Tx) touch(table uint32) {
 	if table == tx.lastTable {
 		tx.lastTable = 0
@@ -182,8 +182,8 @@ func (tx *Tx) runAfter(t *EventType, body Message) {
 	}
 }
 
-// Signal sends a push to the current audience, after commit. It is not stored, and may be
-// lost. It runs the After hooks at once.
+// Signal sends an ephemeral event to the current audience after the commit. It is not stored, and may be
+// lost. After hooks run immediately.
 func (tx *Tx) Signal(body Message) {
 	t := tx.reg.events.of(body)
 	if t.Class != pb.Class_SIGNAL {
@@ -193,7 +193,7 @@ func (tx *Tx) Signal(body Message) {
 	tx.signals = append(tx.signals, tx.newEvent(t, body))
 }
 
-// SignalTo is Signal to some users, who do not have to receive the events of this log.
+// SignalTo is like Signal, but sends to the given users, who need not be in the log's audience.
 func (tx *Tx) SignalTo(users []uint64, body Message) {
 	tx.Signal(body)
 	to := slices.Clone(users)
@@ -208,7 +208,8 @@ func (tx *Tx) SignalAnonymous(users []uint64, body Message) {
 	e.By, e.header.by = "", 0
 }
 
-// SignalSubscribers sends a signal without an author to the sessions that have the channel, whatever the audience is.
+// SignalSubscribers sends an anonymous signal to the channel's subscribers, regardless of the log's
+// audience.
 func (tx *Tx) SignalSubscribers(body Message) {
 	tx.SignalAnonymous(nil, body)
 	tx.signals[len(tx.signals)-1].Audience = AllSubscribers
@@ -222,7 +223,8 @@ func (tx *Tx) EmitAnonymous(body Message) uint64 {
 	return seq
 }
 
-// EmitLast is Emit for the last event that a user, or Everybody, receives of this log.
+// EmitLast is like Emit, but marks the event as the last one that user receives from this log. user may be
+// Everybody.
 func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
 	tx.lastFor = user
 	seq := tx.Emit(body)
@@ -245,8 +247,8 @@ func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 	return e
 }
 
-// Rewrite replaces the body of an event in its row. From the next commit on nobody can read
-// the old one. The header and the revision are kept, because revisions must increase with seqs.
+// Rewrite replaces an event's body in place, so the old body is unreadable after the commit. It preserves
+// the header and the revision, because revisions must increase with seqs.
 func (tx *Tx) Rewrite(seq uint64, body Message) {
 	old := tx.row(seq)
 	if old.val == nil {
@@ -258,7 +260,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	}
 	t := tx.reg.events.of(body)
 	if t.Number != h.number {
-		panic(fmt.Sprintf("entity: Rewrite of event %d by a %s", seq, t.Name))
+		panic(fmt.Sprintf("entity: Rewrite of event %d changes its type to %s", seq, t.Name))
 	}
 	val := encodeEvent(seq, &h, t, body)
 	PutRevision(val, old.revision())
@@ -277,7 +279,7 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	}
 }
 
-// row returns the row of an event, with the writes of this Step. If there is none, val is nil.
+// row returns an event's row, reflecting this Step's writes. val is nil if the event does not exist.
 func (tx *Tx) row(seq uint64) eventRow {
 	for i := len(tx.logged) - 1; i >= 0; i-- {
 		if tx.logged[i].seq == seq {
@@ -290,7 +292,7 @@ func (tx *Tx) row(seq uint64) eventRow {
 	return tx.memory.row(seq)
 }
 
-// Event returns an event of the log, with the changes of this Step, or nil.
+// Event returns the event at seq, reflecting this Step's writes, or nil.
 func (tx *Tx) Event(seq uint64) *Event {
 	tx.charge(1)
 	row := tx.row(seq)

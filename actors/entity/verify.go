@@ -14,18 +14,18 @@ import (
 	"kith/actors/policy"
 )
 
-// A Check verifies the rows of one entity, and reports contradictions in whole sentences: a
-// wrong count, a missing row. It only verifies the tables of its own package, which it may
-// scan completely, and has no caller. The kernel reports rows that cannot be decoded.
+// A Check verifies one entity's rows, and reports each inconsistency, such as a wrong count or a missing
+// row, as a full sentence. It should read only its own package's tables. It runs without a caller or a
+// read limit. The kernel reports undecodable rows.
 type Check func(v *View, report func(sentence string))
 
 // Verify adds a Check for one kind of entity to Registry.Verify.
 func Verify(kind pb.Kind, check Check) Part { return Part{kind: kind, check: check} }
 
-// A Problem is a contradiction or damage in a store.
+// A Problem is an inconsistency or corruption in a store.
 type Problem struct {
-	Ref  Ref    // the entity; zero: a row that belongs to no entity
-	Text string // a sentence
+	Ref  Ref    // zero if the row belongs to no entity
+	Text string // human-readable description
 }
 
 func (p Problem) String() string {
@@ -46,14 +46,14 @@ type VerifyStats struct {
 	Problems    uint64 `json:"problems"`
 }
 
-// progressRows is the number of rows between two calls of progress, a few times a second.
+// progressRows is the number of rows between progress reports, which gives a few reports per second.
 const progressRows = 100_000
 
-// Verify reads a whole store and reports contradictions and damage: gaps in seqs, rows that
-// cannot be decoded or belong to nothing, tells that were never sent, and what the checks of
-// the features find. It changes nothing. An error means that it could not read everything.
+// Verify scans a whole store for inconsistencies and corruption, such as gaps in seqs, undecodable or
+// orphaned rows, and tells that were never sent. It also runs the features' checks. It is read-only, and
+// returns an error only if the scan could not finish.
 //
-// It calls report for each problem, and progress, if not nil, from time to time.
+// It calls report for each problem, and periodically calls progress if that is not nil.
 func (r *Registry) Verify(rows Reader, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
 	w := verifier{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
 	pol, _ := policy.Profile("dev") // Policies are not in the store, and checks do not need them.
@@ -84,7 +84,7 @@ type verifier struct {
 	rows   Reader
 	report func(Problem)
 	stats  VerifyStats
-	err    error // reading failed
+	err    error // read error that stops the scan
 
 	tenants  map[Tenant]string
 	revision uint64 // of the last commit
@@ -92,10 +92,10 @@ type verifier struct {
 
 	erased map[Ref]bool // whether a user was erased
 
-	ref   Ref    // the entity whose rows are being read; zero: none
+	ref   Ref    // the current entity, or zero
 	shard uint16 // of the current row
 	log   logCheck
-	names *View // of the entity; remembers the names of its members; nil: not needed yet
+	names *View // caches the current entity's member names; created lazily
 }
 
 func (w *verifier) problem(format string, args ...any) {
@@ -103,7 +103,7 @@ func (w *verifier) problem(format string, args ...any) {
 	w.report(Problem{w.ref, fmt.Sprintf(format, args...)})
 }
 
-// readNode reads the node's own rows, with which the others are compared.
+// readNode loads the last commit and the tenants, which other rows are checked against.
 func (w *verifier) readNode() error {
 	revision, _, err := ReadRevision(w.rows)
 	if err != nil {
@@ -116,14 +116,13 @@ func (w *verifier) readNode() error {
 	w.revision, w.tenants = revision, map[Tenant]string{}
 	for name, t := range known {
 		if other, taken := w.tenants[t]; taken || t == 0 {
-			w.problem("tenant %s has the number %d, which is invalid or also that of %q", name, t, other)
+			w.problem("tenant %s has the number %d, which is invalid or shared with %q", name, t, other)
 		}
 		w.tenants[t] = name
 	}
 	return nil
 }
 
-// row verifies one row.
 func (w *verifier) row(key, val []byte) {
 	w.stats.Rows++
 	at := tableAt(key)
@@ -143,7 +142,8 @@ func (w *verifier) row(key, val []byte) {
 	w.checkEntityRow(table, rest, val)
 }
 
-// enter is called for each row, and begins a new entity if the row belongs to another one.
+// enter is called for each row. When the entity changes, it finishes the previous one and validates the
+// new one's address.
 func (w *verifier) enter(ref Ref, shard uint16) {
 	if ref == w.ref && shard == w.shard {
 		return
@@ -179,7 +179,7 @@ func (w *verifier) leave() {
 	w.ref = Ref{}
 }
 
-// run runs a check. If the check meets a damaged row, it ends there.
+// run runs a feature's check, and reports a panic or a corrupt row as a problem.
 func (w *verifier) run(c featureCheck) {
 	defer func() {
 		switch p := recover().(type) {
@@ -200,7 +200,6 @@ func (w *verifier) view(ref Ref) *View {
 	return v
 }
 
-// checkEntityRow verifies a row of an entity.
 func (w *verifier) checkEntityRow(table uint32, key Key, val []byte) {
 	if table == logTable {
 		w.log.event(w, key, val)
@@ -218,8 +217,7 @@ func (w *verifier) checkEntityRow(table uint32, key Key, val []byte) {
 	}
 }
 
-// checkRequestList verifies a list of requests: it must contain each request whose result is in an
-// event of its segment.
+// checkRequestList verifies that a segment's request list covers every inline reply in the segment.
 func (w *verifier) checkRequestList(key Key, row *pb.StoredReply) {
 	_, rest := key.TakeU32()
 	user, rest := rest.TakeU64()
@@ -233,7 +231,7 @@ func (w *verifier) checkRequestList(key Key, row *pb.StoredReply) {
 	}
 	w.view(w.ref).eventRows(max(1, segment*segmentEvents), (segment+1)*segmentEvents-1, false, func(event eventRow) bool {
 		if a, ok := parseInlineReply(event.val); ok && !known[pack(uint32(a.fingerprint), event.seq%segmentEvents)] {
-			w.problem("event %d has the result of a request that is missing in the list of its stretch", event.seq)
+			w.problem("event %d has the result of a request that is missing from its segment's request list", event.seq)
 		}
 		return true
 	})
@@ -259,7 +257,7 @@ func (w *verifier) decode(table uint32, key Key, val []byte) proto.Message {
 	}
 	w.checkErased(d, key, m)
 	if tableOf(d).Revisioned && len(val) > revisionOffset+8 && getRevision(val) > w.revision {
-		w.problem("%s has the revision %d, and the last commit %d", rowName(d, key), getRevision(val), w.revision)
+		w.problem("%s has the revision %d, but the last commit is %d", rowName(d, key), getRevision(val), w.revision)
 	}
 	return m
 }
@@ -271,7 +269,7 @@ func (w *verifier) checkSchema(d protoreflect.MessageDescriptor, key Key) {
 	case t.Retention == pb.Table_WITH_MESSAGE && seqIn(t, key) > w.log.lastSeq:
 		w.problem("%s belongs to a message that does not exist yet", rowName(d, key))
 	case w.ref.Kind != pb.Kind_USER && t.Erase == pb.Erase_DELETE && !namesPerson(t):
-		w.problem("%s is declared to be about its user, but this is no user", rowName(d, key))
+		w.problem("%s is declared to be about its user, but the entity is not a user", rowName(d, key))
 	}
 }
 
@@ -311,7 +309,7 @@ func (w *verifier) checkTimerIndex(shard uint16, key Key) {
 // timerLabel names what a timer runs.
 func timerLabel(d DueTimer) string { return cmp.Or(d.Method(), "a sweep") }
 
-// checkTimer verifies a timer. One that is missing in the index never runs.
+// checkTimer verifies that a timer can fire: it must be indexed and decodable.
 func (w *verifier) checkTimer(key Key, row *pb.Timer) {
 	name, _ := pb.TimerKey{}.TakeFrom(key)
 	d := DueTimer{w.ref, row.At, name}
@@ -320,7 +318,7 @@ func (w *verifier) checkTimer(key Key, row *pb.Timer) {
 	case err != nil:
 		w.err = err
 	case !ok:
-		w.problem("its timer for %s is missing in the index", timerLabel(d))
+		w.problem("its timer for %s is missing from the index", timerLabel(d))
 	case d.Method() != "" && timerCall(w.reg, &d, row) == nil:
 		w.problem("its timer is for the method %q, which this program does not know, or its request cannot be decoded", d.Method())
 	}
@@ -329,8 +327,8 @@ func (w *verifier) checkTimer(key Key, row *pb.Timer) {
 // firstFeatureTable is the first table that is not the kernel's.
 const firstFeatureTable = 0x10
 
-// checkTell verifies a tell in the outbox, or a dead letter. This program must be able to deliver
-// those in the outbox.
+// checkTell verifies an outbox row or a dead letter. An outbox row (pending) must also be deliverable by
+// this version.
 func (w *verifier) checkTell(shard uint16, key Key, row *pb.Outbox, pending bool) {
 	if row == nil {
 		w.problem("shard %d has a dead letter without a tell", shard)
@@ -339,7 +337,7 @@ func (w *verifier) checkTell(shard uint16, key Key, row *pb.Outbox, pending bool
 	t := w.reg.tellOf(key, row)
 	sent := w.lastSent(t.From)
 	if head, _, err := readHead(w.rows, t.From); t.Call.To.IsExternal() && err == nil {
-		sent = head.Seq // It is an event for a consumer.
+		sent = head.Seq // Tells to consumers are numbered by event seq.
 	}
 	switch {
 	case t.From.Shard() != shard:
@@ -361,7 +359,7 @@ func (w *verifier) lastSent(from Ref) uint64 {
 		return 0
 	}
 	row := &pb.OutboxHead{}
-	if !ok || row.UnmarshalVT(val) != nil { // It is reported when the walk gets there.
+	if !ok || row.UnmarshalVT(val) != nil { // The main scan reports undecodable rows.
 		return 0
 	}
 	return row.Number
@@ -381,8 +379,8 @@ func (w *verifier) checkInbox(key Key, row *pb.InboxPosition) {
 	}
 }
 
-// OrphanedRows returns the rows that live WITH_MESSAGE, although their message was revoked or has expired. It is for tests, when no tell
-// and no timer is due: the features delete them in pages.
+// OrphanedRows returns the WITH_MESSAGE rows whose message was revoked or has expired. It is for tests.
+// Features delete such rows in batches, so call it only when no tells or timers are due.
 func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem, err error) {
 	pol, _ := policy.Profile("dev")
 	w := verifier{reg: r, rows: rows, policy: &pol}
@@ -409,12 +407,12 @@ func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem,
 	return found, err
 }
 
-// checkErased reports a row about a person who was erased, if its table says that it must be deleted
-// then. Rows that are only kept for a time may be where nothing leads to them: they go by themselves.
+// checkErased reports a row that should have been deleted when its user was erased. FOR_A_TIME rows are
+// exempt: erasure may not find them, and they expire anyway.
 func (w *verifier) checkErased(d protoreflect.MessageDescriptor, key Key, row proto.Message) {
 	t := tableOf(d)
 	if t.Erase != pb.Erase_DELETE || t.Retention == pb.Table_FOR_A_TIME || w.ref == (Ref{}) || w.ref.Kind == pb.Kind_USER {
-		return // What people know about others is theirs.
+		return // A user's data about other users survives their erasure.
 	}
 	for _, p := range t.Key {
 		switch n := partBytes(p, key); p {
@@ -439,7 +437,7 @@ func (w *verifier) checkErased(d protoreflect.MessageDescriptor, key Key, row pr
 	}
 }
 
-// checkErasedUser reports a row about a user, if they were erased.
+// checkErasedUser reports a problem if the user that a row refers to was erased.
 func (w *verifier) checkErasedUser(d protoreflect.MessageDescriptor, user Ref) {
 	erased, known := w.erased[user]
 	if gone := w.reg.kinds[pb.Kind_USER].CheckErased; !known && gone != nil {
@@ -451,8 +449,8 @@ func (w *verifier) checkErasedUser(d protoreflect.MessageDescriptor, user Ref) {
 	}
 }
 
-// hasPendingTells reports whether an entity has sent tells that have not arrived. Then it may not know yet that
-// somebody was erased, or may not have told others.
+// hasPendingTells reports whether an entity has undelivered tells, in which case an erasure may still be
+// propagating.
 func (w *verifier) hasPendingTells(ref Ref) (sends bool) {
 	prefix := append(systemPrefix(ref.Shard(), outbox.num), Key(nil).Entity(ref.key())...)
 	err := w.rows.Scan(prefix, prefixEnd(prefix), false, func([]byte, []byte) bool {

@@ -6,16 +6,16 @@ import (
 	"kith/actors/pb"
 )
 
-// A logCheck is the state of Verify in the log of one entity.
+// A logCheck holds the state for verifying one entity's log.
 type logCheck struct {
 	floor     uint64 // no event is missing from this seq on
 	past      uint64 // up to this seq, events may have times in the future
-	hasOrigin bool   // there is an Origin
+	hasOrigin bool   // the Origin row exists
 	revision  uint64 // of the Origin or of the last event
-	started   bool   // there was an event that could be decoded
+	started   bool   // last holds a valid header
 	last      header // of the last event
 	lastSeq   uint64
-	message   uint64 // seq of the last history event; 0: none
+	message   uint64 // seq of the last history event, or 0
 }
 
 // beginLog reads the rows with which the log is compared.
@@ -39,8 +39,8 @@ func (w *verifier) beginLog(ref Ref) logCheck {
 	return l
 }
 
-// read reads the row of a table with one row. If it cannot be decoded, that is reported when
-// the walk gets there.
+// read decodes a single-row table, and reports whether it succeeded. The main scan reports undecodable
+// rows.
 func (w *verifier) read(ref Ref, table uint32, row Message) bool {
 	val, ok, err := w.rows.Get(rowKey(nil, ref, table, nil))
 	if err != nil {
@@ -53,14 +53,14 @@ func (w *verifier) read(ref Ref, table uint32, row Message) bool {
 func (l *logCheck) event(w *verifier, key Key, val []byte) {
 	w.stats.Events++
 	if len(key) != 8 {
-		w.problem("the key %x is of no event", []byte(key))
+		w.problem("the key %x is not a valid event key", []byte(key))
 		return
 	}
 	seq := binary.BigEndian.Uint64(key)
 	h, body, err := parseEvent(seq, val)
 	if err != nil {
 		w.problem("event %d cannot be decoded: %v", seq, err)
-		l.lastSeq = seq // It is not missing, but the next one cannot be compared with it.
+		l.lastSeq = seq // Do not report a gap, but skip comparisons with this event.
 		l.started = false
 		return
 	}
@@ -74,7 +74,7 @@ func (l *logCheck) event(w *verifier, key Key, val []byte) {
 	}
 }
 
-// body checks the body of an event.
+// body checks that an event's type is known and its body decodes.
 func (l *logCheck) body(w *verifier, seq uint64, h header, body []byte) {
 	t := w.reg.events.byNumber[h.number]
 	switch {
@@ -106,20 +106,19 @@ func (l *logCheck) checkOrder(w *verifier, seq uint64, h header) {
 	case known && h.prev != prev:
 		w.problem("event %d says that the message before it is %d; it is %d", seq, h.prev, prev)
 	case l.started && (h.ordinal < ordinal || h.prev < prev):
-		w.problem("event %d has the ordinal %d and %d before it, and an earlier event is beyond", seq, h.ordinal, h.prev)
+		w.problem("event %d has the ordinal %d and previous message %d, which conflicts with an earlier event", seq, h.ordinal, h.prev)
 	case l.started && h.at < l.last.at && l.lastSeq > l.past:
 		w.problem("event %d is earlier than the one before it", seq)
 	}
 }
 
-// checkRevision checks that the revision of an event is not lower than those before it, and not higher
-// than that of the last commit.
+// checkRevision checks that event revisions never decrease or exceed the last commit.
 func (l *logCheck) checkRevision(w *verifier, seq, revision uint64) {
 	switch {
 	case revision == 0:
 		w.problem("event %d has no revision", seq)
 	case revision > w.revision:
-		w.problem("event %d has the revision %d, and the last commit %d", seq, revision, w.revision)
+		w.problem("event %d has the revision %d, but the last commit is %d", seq, revision, w.revision)
 	case revision < l.revision:
 		w.problem("event %d has the revision %d, which is lower than %d before it", seq, revision, l.revision)
 	default:
@@ -130,6 +129,6 @@ func (l *logCheck) checkRevision(w *verifier, seq, revision uint64) {
 // end is called after the last row of the entity.
 func (l *logCheck) end(w *verifier) {
 	if l.lastSeq != 0 && !l.hasOrigin {
-		w.problem("its log has events and no beginning, so its epoch is not known")
+		w.problem("its log has events but no origin row, so its epoch is unknown")
 	}
 }

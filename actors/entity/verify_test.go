@@ -189,9 +189,9 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.At -= 1000 })}
 		}, "event 2 is earlier than the one before it"},
 		{"no revision", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 0)} }, "event 3 has no revision"},
-		{"a revision of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the revision 99, and the last commit"},
+		{"a revision of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the revision 99, but the last commit"},
 		{"a revision that falls", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} }, "event 4 has the revision 1, which is lower than 2"},
-		{"a log without a beginning", func(w *fixture) []entity.Write { return gone(key(originTable, nil)) }, "its log has events and no beginning"},
+		{"a log without a beginning", func(w *fixture) []entity.Write { return gone(key(originTable, nil)) }, "its log has events but no origin row"},
 		{"a row that cannot be decoded", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: []byte{0x08}}}
 		}, "the row text=k of the table Count cannot be decoded"},
@@ -207,7 +207,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		{"rows of a tenant without a name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(other, countTable, str("k")), Val: []byte{}}}
 		}, "7/CONVERSATION/5: its tenant has no name"},
-		{"two tenants with a number", func(w *fixture) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} }, "has the number 1, which is invalid or also that of"},
+		{"two tenants with a number", func(w *fixture) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} }, "has the number 1, which is invalid or shared with"},
 		{"an entity of no kind", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(entity.Ref{Tenant: 1, Kind: 99, ID: 5}, countTable, str("k")), Val: []byte{}}}
 		}, "this program does not know its kind"},
@@ -234,7 +234,7 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		{"a dead letter without a tell", func(w *fixture) []entity.Write {
 			lower, _ := entity.System(3, deadTable)
 			return []entity.Write{{Key: lower, Val: []byte{}}}
-		}, "a row of the table DeadLetter has an invalid key: the key 0x ends before its from does"},
+		}, "a row of the table DeadLetter has an invalid key: key 0x is truncated in part from"},
 		{"a memory of what is still to be told", func(w *fixture) []entity.Write {
 			lower, _ := entity.Range(two, heardTable)
 			k := entity.Key(lower).U32(1)
@@ -243,14 +243,14 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		}, "1/CONVERSATION/2: it has received tell 3 from 1/CONVERSATION/1, which has only sent 2"},
 		{"a remembered request of no name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(requestTable, entity.Key(nil).U32(1)), Val: []byte{}}}
-		}, "a row of the table StoredReply has an invalid key: the key 0x00000001 ends before its user does"},
+		}, "a row of the table StoredReply has an invalid key: key 0x00000001 is truncated in part user"},
 		{"a row about a message to come", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(reactionTable, entity.Key(nil).U64(99).U32(1)), Val: []byte{}}}
 		}, "the row seq=99 member=1 of the table Reaction belongs to a message that does not exist yet"},
 		{"a user's row that is none of theirs", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(accountTable, nil), Val: []byte{}}}
-		}, "the row of the table Account is declared to be about its user, but this is no user"},
-		{"a timer that is never found", func(w *fixture) []entity.Write { return gone(w.first(dueTable).Key) }, "its timer for a sweep is missing in the index"},
+		}, "the row of the table Account is declared to be about its user, but the entity is not a user"},
+		{"a timer that is never found", func(w *fixture) []entity.Write { return gone(w.first(dueTable).Key) }, "its timer for a sweep is missing from the index"},
 		{"a timer that is found and is none", func(w *fixture) []entity.Write {
 			lower, upper := entity.Range(one, timerTable)
 			return []entity.Write{{Key: lower, End: upper}}

@@ -14,7 +14,7 @@ type rowSource interface {
 	scan(lower, upper []byte, reverse bool, yield func(key []byte, s *slot) bool)
 }
 
-// A View reads one entity. Queries can only read.
+// A View provides read-only access to one entity.
 type View struct {
 	ref    Ref
 	caller Caller
@@ -24,12 +24,12 @@ type View struct {
 	rows   rowSource
 	tx     *Tx // nil in a query
 
-	scratch []byte      // for the current key
+	scratch []byte      // buffer for building keys
 	budget  int         // rows that may still be read
-	query   *queryState // nil in a command that has asked nothing
+	query   *queryState // nil in a command until its first Ask
 	names   map[uint32]string
 
-	lastTable uint32 // the table with one row that was read last; 0: none, or it was written since
+	lastTable uint32 // the single-row table cached in lastRow, or 0
 	lastRow   any
 }
 
@@ -56,9 +56,9 @@ func (v *View) Self() Ref { return v.ref }
 // command that sent it.
 func (v *View) Caller() Caller { return v.caller }
 
-// Person returns the user with an id in the tenant of this entity, who need not exist.
+// Person returns the Caller for a user id in this entity's tenant. The user need not exist.
 func (v *View) Person(userID string) Caller {
-	if c := v.caller; userID != "" && c.User == userID && c.Tenant == v.ref.Tenant { // It saves the hash.
+	if c := v.caller; userID != "" && c.User == userID && c.Tenant == v.ref.Tenant { // Avoid rehashing the caller's id.
 		return Caller{Tenant: c.Tenant, User: userID, Number: c.Number}
 	}
 	return Caller{Tenant: v.ref.Tenant, User: userID, Number: UserNumber(v.ref.Tenant, userID)}
@@ -67,18 +67,17 @@ func (v *View) Person(userID string) Caller {
 // Policy returns the policy of the tenant.
 func (v *View) Policy() *policy.Policy { return v.policy }
 
-// Now returns the server's time at the beginning of the Step. Use it for people and policies,
-// but seqs and revisions for the order of events: after a clock was ahead, events may have times
-// in the future.
+// Now returns the server's time at the start of the Step. Use it for display and time limits. Order events
+// by seq or revision instead, because a clock error can leave timestamps in the future.
 func (v *View) Now() time.Time { return v.now }
 
 // queryState is shared by a query and its asks. In a command, its Env is zero.
 type queryState struct {
 	Env
 	asks int                 // queries that may still be made
-	rows int                 // that were read since the Watchdog was asked
+	rows int                 // rows read since the last Watchdog check
 	read map[Ref]*queryCache // cached rows of other entities
-	once map[any]any         // what Once has computed
+	once map[any]any         // results memoized by Once
 }
 
 // Online reports whether the user of this entity is connected now.
@@ -86,8 +85,8 @@ func (v *View) Online() bool {
 	return v.query != nil && v.query.Online != nil && v.query.Online(v.ref)
 }
 
-// UnchangedSince reports whether no commit after a revision has written to another entity, so that a
-// query can skip it. It returns false if that is not known.
+// UnchangedSince reports whether an entity is known to be unchanged since a revision, so that a query can
+// skip it.
 func (v *View) UnchangedSince(ref Ref, since uint64) bool {
 	return v.query != nil && v.query.LastWrite != nil && v.query.LastWrite(ref) <= since
 }
@@ -103,14 +102,14 @@ func (v *View) ThreadNumber(above, post uint64) uint64 {
 	return v.reg.secret.ThreadNumber(v.ref.Tenant, above, post)
 }
 
-// KeyedHash returns 32 bytes that can only be computed from parts with the secret of the store. Use it
-// to recognise data that must not be stored as it is, such as phone numbers. Whoever has the whole
-// disk also has the secret, and can try all values that are possible.
+// KeyedHash returns the 32-byte HMAC-SHA256 of parts under the store's secret. Use it to match data that
+// must not be stored in plaintext, such as phone numbers. An attacker with the whole disk also has the
+// secret, and can brute-force the input.
 func (v *View) KeyedHash(purpose string, parts ...string) []byte {
 	return v.reg.secret.mac(purpose, v.ref.Tenant, parts...)
 }
 
-// HashPhone returns the keyed hash that stands for a phone number.
+// HashPhone returns the keyed hash that is stored in place of a phone number.
 func (v *View) HashPhone(digits uint64) string {
 	return v.reg.secret.HashPhone(v.ref.Tenant, digits)
 }
@@ -139,8 +138,9 @@ func (v *View) key(table uint32, k Key) []byte {
 // limitExceeded is the panic of a Step that exceeds a limit of its policy.
 type limitExceeded struct{ what string }
 
-// Unlimited runs a part of a query whose rows and questions count against no limit of the policy. It must bound them itself. Use it
-// where it would betray something to run into such a limit. The caller is still charged for the rows.
+// Unlimited runs part of a query without the policy's read and ask limits, so read must limit its own
+// work. Use it where hitting a limit would leak information. The rows still count toward the caller's
+// budget.
 func (v *View) Unlimited(read func()) {
 	rows, asks := v.budget, v.query.asks
 	v.budget, v.query.asks = math.MaxInt, math.MaxInt
@@ -158,7 +158,8 @@ func (v *View) charge(n int) {
 	}
 }
 
-// watchdogIntervalRows is how many rows a query reads between two questions to its Watchdog. Most queries read fewer.
+// watchdogIntervalRows is the number of rows read between Watchdog checks. Most queries finish before the
+// first check.
 const watchdogIntervalRows = 512
 
 // queryAbort is the panic value of a query that the watchdog stops.
@@ -174,8 +175,9 @@ func (q *queryState) countRows(rows int) {
 	}
 }
 
-// MaxNow returns the latest time that it may really be. That is after Now while the machine's clock is
-// ahead and not confirmed, and Now may then jump there. A wait that protects somebody begins at MaxNow.
+// MaxNow returns an upper bound on the real time. It is later than Now while the system clock has an
+// unconfirmed forward jump, which Now may later follow. Start security delays at MaxNow, so that such a
+// jump cannot shorten them.
 func (v *View) MaxNow() time.Time {
 	if v.tx != nil {
 		return v.now.Add(max(0, v.tx.ahead))

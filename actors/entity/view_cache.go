@@ -9,7 +9,7 @@ import (
 // rows, and a direct conversation has hardly more outside its log. Queries and an entity's first
 // Step therefore prefetch them.
 type rowRange struct {
-	from, to []byte // to nil: nothing has been read
+	from, to []byte // to is nil before the prefetch
 	rows     []prefetchedRow
 }
 
@@ -18,19 +18,19 @@ type prefetchedRow struct {
 	slot slot
 }
 
-// prefetchLimit bounds a rowRange.
+// prefetchLimit limits the size of a rowRange.
 type prefetchLimit struct {
 	rows     int
-	perTable int // rows of one table; where there are more, such as the members of a group, usually only one is needed
+	perTable int // rows per table; usually only one row of a large table is needed
 	bytes    int // of all keys and values
 }
 
 var (
-	// queryPrefetch is enough for the rows of two members, which have 600 bytes, and a few others.
+	// queryPrefetch covers the rows of two members (600 bytes) and a few more.
 	queryPrefetch = prefetchLimit{rows: 12, perTable: 2, bytes: 1 << 10}
-	// logStatePrefetch reaches from the origin of a log to the first row of its features.
+	// logStatePrefetch covers the range from a log's Origin row to the first feature row.
 	logStatePrefetch = prefetchLimit{rows: 4, perTable: 2, bytes: 1 << 10}
-	// loadPrefetch also has room for the kernel's rows: timers and the requests of a day.
+	// loadPrefetch also covers the kernel's rows: timers and a day of stored replies.
 	loadPrefetch = prefetchLimit{rows: 32, perTable: 8, bytes: 4 << 10}
 )
 
@@ -43,7 +43,7 @@ type prefetchBuffer struct {
 
 var prefetchBuffers = sync.Pool{New: func() any { return new(prefetchBuffer) }}
 
-// prefetchRange reads a range from a key on.
+// prefetchRange reads an entity's rows, starting at from, until it reaches a limit.
 func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 	g := prefetchBuffers.Get().(*prefetchBuffer)
 	defer prefetchBuffers.Put(g)
@@ -62,7 +62,7 @@ func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 		return true
 	})
 	s.rows = g.rows()
-	if err != nil { // It ends before the damaged part; reading that directly returns the error.
+	if err != nil { // End the range before the failure. A direct read will report the error.
 		s.to = s.from
 		if n := len(s.rows); n > 0 {
 			s.to = append(bytes.Clone(s.rows[n-1].key), 0)
@@ -71,7 +71,7 @@ func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 	return s
 }
 
-// rows returns a copy of what was gathered.
+// rows returns a copy of the buffered rows.
 func (g *prefetchBuffer) rows() []prefetchedRow {
 	rows, room := make([]prefetchedRow, len(g.sizes)), bytes.Clone(g.room)
 	for i, size := range g.sizes {
@@ -86,7 +86,7 @@ func (s *rowRange) has(key []byte) bool {
 	return bytes.Compare(s.from, key) <= 0 && bytes.Compare(key, s.to) < 0
 }
 
-// hasAll reports whether it has all rows in [lower, upper).
+// hasAll reports whether the range covers [lower, upper).
 func (s *rowRange) hasAll(lower, upper []byte) bool {
 	return s.to != nil && upper != nil && bytes.Compare(s.from, lower) <= 0 && bytes.Compare(upper, s.to) <= 0
 }
@@ -122,7 +122,7 @@ func (p *prefetchReader) Get(key []byte) (val []byte, ok bool, err error) {
 		return p.Reader.Get(key)
 	}
 	if s := p.prefetch.get(key); s != nil {
-		return bytes.Clone(s.val), true, nil // Otherwise one row would keep all of them in memory.
+		return bytes.Clone(s.val), true, nil // Copy, so that one row does not retain the whole buffer.
 	}
 	return nil, false, nil
 }
@@ -150,11 +150,11 @@ type queryCache struct {
 
 type cachedRow struct {
 	key  string
-	slot *slot // nil: there is no such row
+	slot *slot // nil if the row does not exist
 }
 
-// maxCachedRows is the number of cached rows. 16: enough for those about the entity and the
-// caller; searching more would take as long as reading one.
+// maxCachedRows is enough for the rows about the entity and the caller. Searching a longer list would be
+// as slow as reading the row again.
 const maxCachedRows = 16
 
 func (d *queryCache) get(key []byte) *slot {
@@ -189,7 +189,7 @@ func (d *queryCache) scan(lower, upper []byte, reverse bool, yield func([]byte, 
 	}
 }
 
-// readSlot reads a row; nil: there is none.
+// readSlot reads a row, or returns nil if it does not exist.
 func readSlot(r Reader, key []byte) *slot {
 	val, ok, err := r.Get(key)
 	if err != nil {

@@ -1,48 +1,20 @@
 // Package feature lists the server's features. This page explains how to add one, with polls as the
 // example.
 //
-// # What a feature touches
+// # Overview
 //
-// Each feature has a folder, and an entry in [All]:
+// Create a directory with these files, and add the feature to [All]:
 //
 //	actors/feature/polls/polls.proto   the API: methods, events and tables
-//	actors/feature/polls/polls.go      the behaviour
+//	actors/feature/polls/polls.go      the handlers and hooks
+//	actors/feature/polls/errors.go     the errors that clients can receive
 //	actors/feature/polls/polls.txt     a test script of calls and replies
 //	actors/feature/polls/polls.seen    the expected visibility of its data
 //
-// The folder is only part of the work. Albums, meetups, rooms and assistants each began with 5 to
-// 10 source files in their folder, and changed 20 to 28 elsewhere. Nearly every feature updates:
+// Work through the steps below in order. Run `make feature ONLY=polls` as you go: each failure
+// explains what is still missing.
 //
-//	actors/pb/testdata/numbers.golden   its event and table numbers
-//	internal/legal/words/{ru,zh}.txt    translations of its tables, for data exports
-//	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
-//	test/features/polls_test.go         tests that a script cannot express
-//	docs/, CHANGELOG.md                 its guide, and a changelog entry
-//
-// Depending on what it does, it also changes:
-//
-//	actors/conversation                 visibility rules, rights, and tables that features share
-//	actors/user                         privacy rules, and shared tables of a user
-//	actors/sim                          the oracle's independent model of those rules
-//	actors/mutant                       a deliberate bug that the simulation must find
-//	actors/feature/webhooks             the list of delivered events, and checks of user text
-//	actors/feature/notices, push        notification reasons and texts
-//	actors/feature/files, tribes        access to files outside messages; abuse reports
-//	actors/feature/search, discovery    content that must be searchable
-//	internal/service                    any I/O, such as requests to other servers
-//	internal/server, internal/config    starting, reloading, stopping and configuring that service
-//	gateway/httpapi                     HTTP routes that are not methods
-//	actors/architecture_test.go         the allowed imports of a new package
-//	web/src                             screens; text/refusals.json translates errors
-//	docs/decisions                      the reasons for a change to shared code
-//
-// Take care with webhooks. User text that is not part of a message needs its own hook in
-// webhooks/check.go. Without one, the text silently bypasses the tenant's check.
-//
-// Follow this page in order, then run `make feature ONLY=polls`. Each failure says what is missing.
-// The `trials` table is checked separately, by `make clients`.
-//
-// # The API
+// # Step 1: Define the API
 //
 // Copy the header of polls.proto. actors/pb/options.proto documents every option. All .proto files
 // share one package, so include the feature in message names: ListPollsRequest.
@@ -60,7 +32,7 @@
 //	  option (table) = {
 //	    number: 0x92 since: 1
 //	    key: [SEQ, MEMBER] retention: WITH_MESSAGE erase: KEEP
-//	    purpose: "to count each person once"
+//	    purpose: "to count each voter once"
 //	    export: "conversations/<id>/polls"
 //	  };
 //	  repeated uint32 options = 1;
@@ -98,10 +70,11 @@
 //
 // Then run `make generate`, and accept the new numbers with `go test ./actors/pb -rewrite`.
 //
-// # The behaviour
+// # Step 2: Write the handlers
 //
 // The variable Feature lists the feature's parts: Command, Query, Before, After, ConsumedBy and
-// Verify. All state is in rows, so the only other package variables are tables and settings.
+// Verify. All state is in rows, so the only other package variables are tables, settings and
+// errors.
 //
 //	var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 //		entity.Command(vote),
@@ -151,11 +124,35 @@
 // Replies can be milliseconds stale: keep the data for a strict invariant on the entity that
 // enforces it. An entity cannot ask itself.
 //
-// Steps:
+// # Step 3: Declare the errors
 //
-//   - Steps are deterministic. Use tx.Now() as the only clock, and no goroutines, random numbers or
-//     map order. If the clock was ahead and is corrected, every timer fires once, and so does
-//     entity.OnClockBack.
+// Declare each error once, in errors.go, with a code, a unique reason and a message. The message
+// should say what is wrong and what to do. Name its parameters in braces, and pass their values to
+// With:
+//
+//	var errInvalidPollOptionCount = entity.DefineError(entity.Invalid, "invalid_poll_option_count",
+//		"a poll must have 1 to {max} options")
+//
+//	return nil, errInvalidPollOptionCount.With(limit)
+//
+// Follow these rules:
+//
+//   - Treat the reason and the parameter names as part of the API. Only the message may change.
+//   - Add the Russian and Chinese texts to web/src/i18n/errors.
+//   - For a malformed request, use a shared error such as entity.ErrFieldRequired.
+//   - Return the same error for cases that the caller must not distinguish, such as "blocked" and
+//     "not found".
+//   - Use entity.Exhausted only for short rate limits, because clients retry it automatically. For
+//     a quota, use entity.TooLarge.
+//
+// # Step 4: Review the feature against this checklist
+//
+// Handlers and hooks:
+//
+//   - Keep handlers deterministic. Use tx.Now() as the only clock, and do not use goroutines,
+//     random numbers or map iteration order.
+//   - Expect timers to fire early. When a clock that was ahead is corrected, every timer fires
+//     once, and the entity.OnClockBack hooks run.
 //   - Never modify a row that Get returned. Edit returns a copy for Put. A failed command changes
 //     nothing.
 //   - A hook runs inside another feature's command, and its error fails that command. Keep it
@@ -198,9 +195,9 @@
 //
 //   - Declare a content type with conversation.Content, whose rules validate what clients send (see
 //     docs/example). To send it from your feature, call RequireSender, ValidateContent and Send.
-//     Prefer a text that every client can display (see polls).
+//     Prefer text content that every client can display (see polls).
 //   - For content that a client supplies, use conversation.AcceptContent instead of
-//     ValidateContent. It also checks the files.
+//     ValidateContent. It also validates attached files.
 //   - A text is stored in one log row only. Other events refer to it by seq, and the text is joined
 //     on delivery (see MessageEdited).
 //   - Messages are pushed automatically, and search indexes their conversation.PlainText. For other
@@ -214,11 +211,12 @@
 //     in After(ConsentWithdrawn).
 //   - Delete a message's rows with the message: in After(MessageRevoked), and in
 //     After(MessagesExpired) with a DeleteRange that starts at conversation.FirstDeleted.
-//   - When a user is erased, the kernel deletes rows as their tables declare. For more, add a hook:
-//     After(AccountErased) runs on the user, and Before(ForgetPersonRequest) on each conversation.
+//   - When a user is erased, the kernel deletes rows according to each table's erase option. For
+//     extra cleanup, use After(AccountErased), which runs on the user, or
+//     Before(ForgetPersonRequest), which runs on each conversation.
 //   - Erasure finds other entities through the keys of the user's rows. If you store data about a
 //     user on an entity that no such key names, call user.AddDataLocation.
-//   - A row that grants a privilege to a user id must go when that user is erased: see
+//   - A row that grants a privilege to a user id must be deleted when that user is erased. See
 //     user.SyncRelation.
 //
 // Steps cannot do I/O. For that, write a journal consumer in internal/service; webhooks is an
@@ -226,13 +224,16 @@
 // and in order, and must not block commands. One consumer maintains an entity.Index, which queries
 // can read (see search/index.go).
 //
-// # The tests
+// # Step 5: Write the tests
 //
 // A script lists calls to a fresh server, with their replies. Package sim documents the format.
-// Write the calls, one rule per paragraph, and cover every error. `go test ./test/features -run
-// TestScripts -rewrite` fills in the replies; check that a user would expect them.
+// Write only the calls, testing one rule per paragraph and covering every error. Then run `go test
+// ./test/features -run TestScripts -rewrite` to fill in the replies, and review them. An error
+// appears as `refused CODE REASON: message`:
 //
-// The .seen file has three kinds of lines. The named files in test/features document them.
+//	refused expired poll_closed: the poll is closed
+//
+// The .seen file has three kinds of lines. Each is documented in the test file named below.
 //
 //	# What a conversation query shows to each kind of viewer (allfeatures_visibility_test.go).
 //	group    Polls.Voters  zoe zoe - - zoe - -
@@ -249,12 +250,45 @@
 //	go test ./test/features -run 'TestCrash$' -seed 1 -v    trace the calls of one simulation
 //	make test                                               run before each commit
 //
-// # A custom server
+// # Step 6: Update the rest of the repository
+//
+// Expect changes outside your directory. Large features such as albums and rooms touched 20 to 28
+// other files. Nearly every feature updates:
+//
+//	actors/pb/testdata/numbers.golden   its event and table numbers
+//	internal/legal/words/{ru,zh}.txt    translations of its tables, for data exports
+//	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
+//	test/features/polls_test.go         tests that a script cannot express
+//	docs/, CHANGELOG.md                 its guide, and a changelog entry
+//
+// Depending on what it does, it also changes:
+//
+//	actors/conversation                 visibility rules, rights, and tables that features share
+//	actors/user                         privacy rules, and shared tables of a user
+//	actors/sim                          the oracle's independent model of those rules
+//	actors/mutant                       a deliberate bug that the simulation must find
+//	actors/feature/webhooks             the list of delivered events, and checks of user text
+//	actors/feature/notices, push        notification reasons and texts
+//	actors/feature/files, tribes        access to files outside messages; abuse reports
+//	actors/feature/search, discovery    content that must be searchable
+//	internal/service                    any I/O, such as requests to other servers
+//	internal/server, internal/config    starting, reloading, stopping and configuring that service
+//	gateway/httpapi                     HTTP routes that are not methods
+//	actors/architecture_test.go         the allowed imports of a new package
+//	web/src                             the web client's screens
+//	docs/decisions                      the reasons for a change to shared code
+//
+// Take care with webhooks. User text that is not part of a message needs its own hook in
+// webhooks/check.go. Without one, the text silently bypasses the tenant's check.
+//
+// `make feature` does not check the `trials` table, so also run `make clients`.
+//
+// # Features in a custom server
 //
 // To run a feature that is not part of Kith, copy docs/example to servers/NAME. Its main function
 // registers the feature: kith.Main(todos.Feature). Such a feature follows three more rules:
 //
-//   - Its .proto file has its own package, shares a folder with its generated code, and uses fully
+//   - Its .proto file has its own package, shares a directory with its generated code, and uses fully
 //     qualified options: option (kith.v1.op).
 //   - Its event and table numbers are in the range 0x4000 to 0x6FFF, which Kith never uses.
 //   - Its service names must not collide with future Kith services, because clients call methods by

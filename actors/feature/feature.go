@@ -76,7 +76,7 @@ var All = []entity.Feature{
 	pins.Feature,
 	polls.Feature,
 	reactions.Feature,
-	push.Feature, // Before receipts, which forgets whom a revoked message has mentioned.
+	push.Feature, // Must precede receipts, which deletes a revoked message's mentions.
 	receipts.Feature,
 	posts.Feature,
 	comments.Feature,

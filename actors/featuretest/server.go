@@ -25,7 +25,7 @@ type Server struct {
 	Requests int // the last request ID
 }
 
-// NewServer returns an empty server with the profile dev. Parallel tests can share reg.
+// NewServer returns an empty server that uses the dev profile. Parallel tests can share reg.
 func NewServer(t *testing.T, reg *entity.Registry) *Server {
 	return &Server{Server: sim.NewServer(reg), T: t, Registry: reg}
 }
@@ -59,14 +59,14 @@ func Do[Resp proto.Message](s *Server, c entity.Caller, method string, req proto
 	return reply.(Resp)
 }
 
-// OpenDirect opens the direct conversation of two people from both sides, so that both may write.
+// OpenDirect opens a direct conversation from both sides, so that both users can send messages.
 func (s *Server) OpenDirect(a, b entity.Caller) uint64 {
 	s.T.Helper()
 	Do[*pb.OpenDirectResponse](s, a, "Directs.Open", &pb.OpenDirectRequest{UserId: b.User})
 	return Do[*pb.OpenDirectResponse](s, b, "Directs.Open", &pb.OpenDirectRequest{UserId: a.User}).ConversationId
 }
 
-// CreateGroup creates a group that anybody can join, and returns its ID.
+// CreateGroup creates a group that anyone can join, and returns its ID.
 func (s *Server) CreateGroup(c entity.Caller) uint64 {
 	s.T.Helper()
 	return Do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN}).ConversationId
@@ -115,7 +115,7 @@ func (s *Server) Join(c entity.Caller, group uint64) {
 // SetLimit is SetLimits for one key.
 func (s *Server) SetLimit(key string, value any) { s.SetLimits(map[string]any{key: value}) }
 
-// SetLimits resets the policy to the profile dev, and then overrides the given keys.
+// SetLimits resets the policy to the dev profile, and then overrides the given keys.
 func (s *Server) SetLimits(keys map[string]any) {
 	p, _ := policy.Profile("dev")
 	for key, value := range keys {
@@ -130,7 +130,7 @@ func (s *Server) Block(c, other entity.Caller) {
 	Do[*pb.BlockResponse](s, c, "Privacy.Block", &pb.BlockRequest{UserId: other.User})
 }
 
-// WaitAndSettle is like Wait, and then waits some more seconds so that paged jobs can finish.
+// WaitAndSettle is like Wait, but advances a few more seconds so that batched jobs can finish.
 func (s *Server) WaitAndSettle(d time.Duration) {
 	s.T.Helper()
 	for range 10 {
@@ -153,7 +153,7 @@ func (s *Server) CallInternal(c entity.Caller, method string, req entity.Message
 
 // CountRows returns the number of rows in the named table.
 func (s *Server) CountRows(name string) (n int) {
-	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
+	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // In-memory scans never fail.
 		if table, _ := s.Registry.TableOf(key); table == name {
 			n++
 		}
@@ -162,9 +162,9 @@ func (s *Server) CountRows(name string) (n int) {
 	return n
 }
 
-// AnyRowHas reports whether some bytes are in the key or the value of a row.
+// AnyRowHas reports whether any row's key or value contains b.
 func (s *Server) AnyRowHas(b []byte) (found bool) {
-	_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
+	_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // In-memory scans never fail.
 		found = bytes.Contains(key, b) || bytes.Contains(val, b)
 		return !found
 	})

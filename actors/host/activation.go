@@ -15,8 +15,8 @@ type Activation struct {
 	memory *entity.Memory // only used by the running job
 
 	read      meteredReader     // the durable view, while a Step needs it
-	held      map[sender][]*Job // jobs that wait for an earlier job of the same sender, which waits for answers; only used by the running job
-	heldCount int               // how many these are
+	held      map[sender][]*Job // jobs queued behind their sender's suspended job; only used by the running job
+	heldCount int               // total number of jobs in held
 
 	quotas quotaState // only used by the running job
 
@@ -26,65 +26,65 @@ type Activation struct {
 	durable atomic.Uint64 // the version up to which writes are durable
 
 	// Guarded by the shard's mu.
-	queued   int           // jobs that were sent and are not finished
-	calls    int           // of those, calls of clients
-	used     time.Duration // when the last one finished, by Clock.Elapsed
-	bytes    int           // of memory that it took then
+	queued   int           // number of unfinished jobs
+	calls    int           // number of unfinished client calls
+	used     time.Duration // Clock.Elapsed when the last job finished
+	bytes    int           // memory use after the last job
 	lruEntry *list.Element // in the shard's lru
 }
 
-// Ref names the entity.
+// Ref returns the entity's address.
 func (a *Activation) Ref() entity.Ref { return a.memory.Ref() }
 
-// CheckFrozen returns an error if a row in the entity's memory was modified. Only Observe
-// may call it, because that runs as a part of the job.
+// CheckFrozen returns an error if a cached row was modified in place. It is safe to call only from
+// Config.Observe, which runs inside the job.
 func (a *Activation) CheckFrozen() error { return a.memory.CheckFrozen() }
 
-// A Job is something that an entity has to do: run a call, receive or forget a tell, fire or
-// park a timer, or sweep.
+// A Job is a unit of work for an entity: running a call, receiving a tell, clearing an inbox row, firing
+// or dead-lettering a timer, or sweeping.
 type Job struct {
 	call             *entity.Call
 	done             func(entity.Result)
-	id               CallID // instead of done, in a cluster
+	id               CallID // replaces done in a cluster
 	tell             *entity.Tell
 	clearsInbox      bool
 	due              *entity.DueTimer
-	deadLetterReason string // why the timer is dead-lettered; empty: it is fired
+	deadLetterReason string // if set, the timer is dead-lettered instead of fired
 	isSweep          bool
 	duplicate        bool      // this is a second delivery of the same tell or timer
-	asks             *askState // its questions to other entities; nil: none
+	asks             *askState // nil until the job first asks
 
-	heldAt time.Duration // when it began to wait for an earlier one, by Clock.Elapsed
-	took   time.Duration // by its Steps and its questions so far
+	heldAt time.Duration // Clock.Elapsed when the job was held
+	took   time.Duration // time spent in Steps and asks so far
 }
 
 // IsTell reports whether the job delivers a tell.
 func (j *Job) IsTell() bool { return j.tell != nil && !j.clearsInbox }
 
-// Redeliverable reports whether a scheduler may deliver the job late or twice, as it may with
-// tells and timers: they still take effect once. A copy is not copied again, because it
-// could arrive after the receiver has forgotten that it received the tell.
+// Redeliverable reports whether a scheduler may deliver the job late or twice. Tells and timers tolerate
+// this, and still take effect once. A duplicate must not be duplicated again, because it could arrive
+// after the receiver has cleared its inbox row.
 func (j *Job) Redeliverable() bool { return !j.duplicate && (j.IsTell() || j.due != nil) }
 
-// Call is the call that the job runs, or nil.
+// Call returns the job's call, or nil.
 func (j *Job) Call() *entity.Call { return j.call }
 
-// Tell is the tell that the job delivers or forgets, or nil.
+// Tell returns the tell that the job delivers or clears from the inbox, or nil.
 func (j *Job) Tell() *entity.Tell { return j.tell }
 
-// Due is the timer that the job fires or dead-letters, or nil.
+// Due returns the timer that the job fires or dead-letters, or nil.
 func (j *Job) Due() *entity.DueTimer { return j.due }
 
-// DeadLetterReason is why the job dead-letters its timer; empty: it fires it.
+// DeadLetterReason returns why the job dead-letters its timer, or "" if it does not.
 func (j *Job) DeadLetterReason() string { return j.deadLetterReason }
 
-// IsSweep reports whether the job deletes what the entity may no longer keep.
+// IsSweep reports whether the job deletes the entity's expired data.
 func (j *Job) IsSweep() bool { return j.isSweep }
 
-// Refused reports whether the job's questions were not answered. Then its Step is not run.
+// Refused reports whether the job's asks failed, in which case its Step does not run.
 func (j *Job) Refused() bool { return j.asks != nil && j.asks.refusal != nil }
 
-// method names the command that the job runs, for the log.
+// method returns the job's name for log messages.
 func (j *Job) method() string {
 	switch {
 	case j.call != nil:
@@ -94,9 +94,9 @@ func (j *Job) method() string {
 	case j.due != nil:
 		return j.due.Method()
 	case j.isSweep:
-		return "a sweep"
+		return "sweep"
 	}
-	return "a tell that was forgotten"
+	return "inbox cleanup"
 }
 
 // Redeliver delivers a redeliverable job once more, as a network might.
@@ -109,8 +109,7 @@ func (c *Core) Redeliver(j *Job) {
 	}
 }
 
-// Run runs a job. The scheduler calls it once for each job, and again each time that the
-// job's questions to other entities have been answered.
+// Run runs a job. The scheduler calls it once per job, and again after each round of asks.
 func (a *Activation) Run(j *Job) {
 	if a.holdIfBlocked(j) {
 		return
@@ -120,7 +119,7 @@ func (a *Activation) Run(j *Job) {
 	}
 }
 
-// run runs a job and reports whether it is finished. If not, it waits for answers.
+// run runs a job, and returns false if the job was suspended on asks.
 func (a *Activation) run(j *Job) bool {
 	c := a.core
 	a.memory.MarkDurable(a.durable.Load())
@@ -236,7 +235,7 @@ func (c *Core) wake(shard uint16) {
 	}
 }
 
-// repliesEarly implements three mutants, in which a reply does not wait for the fsync.
+// repliesEarly implements the three mutants that reply before the fsync.
 func (c *Core) repliesEarly(it *commitItem) bool {
 	switch {
 	case !mutant.Enabled || it.job == nil || it.job.done == nil:
@@ -286,7 +285,7 @@ func (c *Core) Tick() {
 	}
 }
 
-// idleTimeout is how long an entity stays in memory without a call.
+// idleTimeout returns how long an idle entity stays loaded.
 func (c *Core) idleTimeout(ref entity.Ref) time.Duration {
 	if c.ShortLived != nil && c.ShortLived(ref) {
 		return c.ShortIdleAfter
@@ -302,26 +301,27 @@ func (r *Replica) recordFaults(method string, out *entity.Outcome) {
 	switch {
 	case out.Fault != nil:
 		r.metrics.unreadable.Inc()
-		r.Log.Error("a row could not be read", "method", method, "error", out.Fault)
+		r.Log.Error("failed to read row", "method", method, "error", out.Fault)
 	case out.Panic != "":
 		r.metrics.panics.Inc()
-		r.Log.Error("a method panicked", "method", method, "panic", out.Panic)
+		r.Log.Error("method panicked", "method", method, "panic", out.Panic)
 	case out.ExceededLimit != "":
 		r.metrics.bounds.Inc()
-		r.Log.Error("a step was too large", "method", method, "of", out.ExceededLimit)
+		r.Log.Error("step exceeded a limit", "method", method, "of", out.ExceededLimit)
 	}
 }
 
-// activationBytes is the memory of a loaded entity without rows, with its actor. Measured: about 6 KiB.
+// activationBytes is the measured overhead of a loaded entity and its actor, excluding rows.
 const activationBytes = 6 << 10
 
-// maxEvictionProbes bounds the busy entities of a shard that one search for an idle one passes, and so the time under its lock.
+// maxEvictionProbes limits the entities that evictionCandidate examines while holding a shard's lock.
 const maxEvictionProbes = 8
 
-// LoadedBytes returns about how much memory the loaded entities take.
+// LoadedBytes estimates the memory used by loaded entities.
 func (c *Core) LoadedBytes() int64 { return c.loaded.Load() }
 
-// touch notes that an entity was used, and how much memory it takes. Its job is running, and s.mu is held.
+// touch updates an entity's LRU position and memory use. It must be called from the entity's running job,
+// with s.mu held.
 func (c *Core) touch(s *shard, a *Activation) {
 	s.lru.MoveToBack(a.lruEntry)
 	if bytes := activationBytes + a.memory.Bytes(); bytes != a.bytes {
@@ -330,8 +330,8 @@ func (c *Core) touch(s *shard, a *Activation) {
 	}
 }
 
-// evict unloads the idle entities that were used least recently, until the others fit into MaxLoadedBytes.
-// Those that are not idle are bounded by MaxUnreleased and MaxUnreleasedBytes.
+// evict unloads idle entities in LRU order until memory use is within MaxLoadedBytes. Busy entities are
+// limited by MaxUnreleased and MaxUnreleasedBytes instead.
 func (c *Core) evict() {
 	for c.loaded.Load() > c.MaxLoadedBytes {
 		var from *shard
@@ -355,7 +355,8 @@ func (c *Core) evict() {
 	}
 }
 
-// evictionCandidate returns the entity that was used least recently of those that can be unloaded, or nil. s.mu is held.
+// evictionCandidate returns the least recently used entity that can be unloaded, or nil. s.mu must be
+// held.
 func (s *shard) evictionCandidate() *Activation {
 	for range min(s.lru.Len(), maxEvictionProbes) {
 		a := s.lru.Front().Value.(*Activation)

@@ -9,15 +9,14 @@ import (
 )
 
 const (
-	// maxRounds is how often a job may ask other entities before it is refused. Most ask
-	// once, and some once more, depending on the first answers.
+	// maxRounds limits the rounds of asks per job. Most jobs need one or two.
 	maxRounds = 8
-	// askTimeout is how long a job may wait for all its answers. 3 s is shorter than the timeouts
-	// of clients.
+	// askTimeout limits the total time that a job waits for answers. It is shorter than client timeouts.
 	askTimeout = 3 * time.Second
-	// holdTimeout is how long a call may wait behind earlier ones of its sender. So their rate of requests bounds how many do.
+	// holdTimeout limits how long a call waits behind its sender's earlier calls. With the sender's rate
+	// limit, this also caps the number of held calls.
 	holdTimeout = 10 * time.Second
-	// maxHeldWhenBusy is how many calls of a sender may wait like that while half of the mailbox does.
+	// maxHeldWhenBusy limits the held calls per sender once held jobs fill half of the mailbox.
 	maxHeldWhenBusy = 4
 )
 
@@ -26,14 +25,14 @@ const (
 type askState struct {
 	answers     entity.Answers
 	rounds      int
-	spent       int             // the number of its quotas that earlier runs have spent
-	until       time.Duration   // by Clock.Elapsed
-	refusal     *entity.Outcome // why the job cannot continue; nil: it can
+	spent       int             // number of quotas already charged by earlier attempts
+	until       time.Duration   // deadline, in Clock.Elapsed time
+	refusal     *entity.Outcome // if set, the job fails with this outcome
 	rows, bytes int             // read so far
 }
 
-// A sender is a device of a user, another entity, or a timer. An entity runs the jobs of a
-// sender in order, also while one of them waits for answers.
+// A sender is a user's device, another entity, or a timer. An entity runs each sender's jobs in order,
+// even while one is suspended on asks.
 type sender struct {
 	ref    entity.Ref
 	device string
@@ -52,8 +51,8 @@ func senderOf(j *Job) sender {
 	}
 }
 
-// holdIfBlocked reports whether a job must wait, because an earlier one of its sender waits for
-// answers, and queues it. A call for which there is no room is refused.
+// holdIfBlocked queues j if an earlier job from the same sender is suspended, or rejects it if too many
+// calls are held. It returns false if j can run now.
 func (a *Activation) holdIfBlocked(j *Job) bool {
 	if len(a.held) == 0 || j.asks != nil || a.core.Mutant.Is(mutant.CallOvertakes) {
 		return false
@@ -75,7 +74,7 @@ func refuseHeld(j *Job) *Job {
 	return j
 }
 
-// nextHeld returns the next job that was waiting for one that is now finished, or nil.
+// nextHeld returns the next job held behind the finished job, or nil.
 func (a *Activation) nextHeld(over *Job) *Job {
 	if len(a.held) == 0 {
 		return nil
@@ -98,15 +97,15 @@ type askRound struct {
 	activation *Activation
 	job        *Job
 	questions  []*entity.PendingAsk
-	open       atomic.Int32 // missing answers: one for all entities together, and one for each other server
+	open       atomic.Int32 // outstanding answers: one for all local asks, plus one per external ask
 	over       atomic.Bool  // the job has been sent back to its entity
-	stop       func() bool  // stops the timer that ends the round
+	stop       func() bool  // cancels the timeout
 	read       meteredReader
 	took       time.Duration
 }
 
-// suspend gets the answers for a job while its entity runs others. The job is run again
-// when all answers are there, or when that takes too long.
+// suspend starts a job's asks, and frees the entity for other jobs. The job resumes when all answers have
+// arrived or the timeout expires.
 func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) {
 	c := a.core
 	if j.asks == nil {
@@ -125,7 +124,7 @@ func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) 
 	r := &askRound{activation: a, job: j, questions: questions}
 	if j.asks.rounds > maxRounds {
 		c.metrics.bounds.Inc()
-		c.Log.Error("a step asks other entities too often", "method", j.method(), "rounds", maxRounds)
+		c.Log.Error("step exceeded the limit on ask rounds", "method", j.method(), "rounds", maxRounds)
 		r.end(refusal(errTooManyInternalQueries))
 		return
 	}
@@ -162,7 +161,7 @@ func (r *askRound) ask() {
 	}
 }
 
-// answer runs the queries to entities, on the durable view.
+// answer runs the local asks on the durable view.
 func (r *askRound) answer(questions []*entity.PendingAsk) {
 	c := r.activation.core
 	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
@@ -192,8 +191,7 @@ func (r *askRound) answer(questions []*entity.PendingAsk) {
 	r.answered()
 }
 
-// askExternal sends a question to another server. If there is no answer, the question gets
-// an error, and the Step that has asked decides what to do.
+// askExternal sends an ask to an external server. A failure is passed to the asking Step as an error.
 func (c *Core) askExternal(q *entity.PendingAsk, done func()) {
 	if c.Resolver == nil {
 		q.Answer(nil, errExternalServiceNotConfigured)
@@ -213,8 +211,8 @@ func (r *askRound) answered() {
 
 func refusal(err *entity.Error) *entity.Outcome { return &entity.Outcome{Err: err} }
 
-// end sends the job back to its entity, once: with all answers, or with a refusal. After a
-// refusal the Step is not run.
+// end requeues the job on its entity with either the answers or an error, which skips the Step. Only the
+// first call has an effect.
 func (r *askRound) end(refusal *entity.Outcome) {
 	if !r.over.CompareAndSwap(false, true) {
 		return
@@ -226,5 +224,5 @@ func (r *askRound) end(refusal *entity.Outcome) {
 		a.bytes += r.read.bytes
 		r.job.took += r.took
 	}
-	r.activation.core.Scheduler.Send(r.activation, r.job) // Without post: the activation still counts the job.
+	r.activation.core.Scheduler.Send(r.activation, r.job) // Bypass post, because the job is already counted.
 }

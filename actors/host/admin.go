@@ -8,8 +8,7 @@ import (
 	"kith/actors/entity"
 )
 
-// DeadLetters returns the first limit dead letters and commands with unknown methods, and
-// how many there are in all.
+// DeadLetters returns up to limit dead letters and commands with unknown methods, and their total count.
 func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, err error) {
 	view := r.Storage.Snapshot()
 	defer r.closeView(view)
@@ -24,13 +23,14 @@ func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, er
 			return first, all, fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
 		if err := r.Registry.ReadUnknown(view, shard, add); err != nil {
-			return first, all, fmt.Errorf("read what waits in shard %d: %w", shard, err)
+			return first, all, fmt.Errorf("read pending commands of shard %d: %w", shard, err)
 		}
 	}
 	return first, all, nil
 }
 
-// CountDeadLetters counts the dead letters, up to a limit. Unlike DeadLetters it reads nothing else.
+// CountDeadLetters counts dead letters, stopping at most. Unlike DeadLetters, it does not scan the outbox
+// or the timers.
 func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	view := r.Storage.Snapshot()
 	defer r.closeView(view)
@@ -43,8 +43,8 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	return n, err
 }
 
-// PendingEvents returns the first event of each entity that a consumer still has to handle for a tenant. With
-// hurry they are tried now, instead of after their delays.
+// PendingEvents returns each entity's first outbox event for a consumer and tenant. If hurry is set, it
+// also retries them immediately, skipping the backoff.
 func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
 	to, o := c.Registry.Consumer(consumer).To(tenant), &c.outbox
 	var retries []func()
@@ -63,10 +63,11 @@ func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) 
 	return first
 }
 
-// auditTimeout is how long RecordAudit waits for its commit. 10 s: the slowest disks need less.
+// auditTimeout limits how long RecordAudit waits for its commit. It is ample even for slow disks.
 const auditTimeout = 10 * time.Second
 
-// RecordAudit records that an operator is going to look at data about people. It returns when that is durable.
+// RecordAudit records that an operator is about to access personal data. It returns once the record is
+// durable.
 func (c *Core) RecordAudit(i entity.AuditRecord) error {
 	c.auditMu.Lock()
 	defer c.auditMu.Unlock()
@@ -86,11 +87,11 @@ func (c *Core) RecordAudit(i entity.AuditRecord) error {
 	case <-durable:
 		return nil
 	case <-time.After(auditTimeout):
-		return errors.New("it could not be recorded in time that you look at this; try again")
+		return errors.New("timed out writing the audit record; try again")
 	}
 }
 
-// AuditLog returns the latest audit records, the last one first.
+// AuditLog returns up to limit audit records, newest first.
 func (r *Replica) AuditLog(limit int) (latest []entity.AuditRecord, err error) {
 	view := r.Storage.Snapshot()
 	defer r.closeView(view)

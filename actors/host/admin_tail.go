@@ -15,43 +15,42 @@ import (
 type tailSet struct {
 	any atomic.Bool
 
-	mu   sync.Mutex // guards what is below
+	mu   sync.Mutex // guards the fields below
 	open map[string]tailCursor
 }
 
 // tailCursor is one operator's position in the journal.
 type tailCursor struct {
-	commit uint64        // they have seen everything up to it
-	asked  time.Duration // when they last asked for more, by Clock.Elapsed
-	reads  bool          // it is recorded that they read messages
+	commit uint64        // last commit that the operator has received
+	asked  time.Duration // Clock.Elapsed at the last poll
+	reads  bool          // access to message content has been audited
 }
 
 const (
-	// tailTimeout is how long the journal waits for somebody who watches. 10 s: clients ask
-	// several times a second.
+	// tailTimeout is how long an idle cursor retains the journal. Clients poll several times per second.
 	tailTimeout = 10 * time.Second
-	// maxTail bounds the events of one answer. 1,000: nobody can read more in half a second.
+	// maxTail limits the events per response. It is more than an operator can read between polls.
 	maxTail = 1000
 )
 
 // TailRequest asks for the conversation events after a commit.
 type TailRequest struct {
-	Who   string                   // tells one who watches from another
-	After uint64                   // Commit of the last answer; 0: begin now
-	Wants func(entity.Tenant) bool // the tenants
-	Reads *entity.AuditRecord      // recorded before the first answer; nil: they read no messages
+	Who   string                   // identifies the operator's cursor
+	After uint64                   // Commit of the previous response; 0 starts from now
+	Wants func(entity.Tenant) bool // tenant filter
+	Reads *entity.AuditRecord      // stored before the first response; nil if no message content is read
 }
 
-// A Tail is what has happened since somebody last asked.
+// A Tail is the response to a TailRequest.
 type Tail struct {
-	Events []*entity.Event // without those that were deleted meanwhile
-	Commit uint64          // the place of the next question
-	Missed bool            // some events are missing, because there were too many or the question came late
+	Events []*entity.Event // excludes events that have since been deleted
+	Commit uint64          // the After value for the next request
+	Missed bool            // events were skipped, because there were too many or the cursor expired
 
-	Recorded bool // from now on it is recorded that they read messages
+	Recorded bool // this request stored an audit record
 }
 
-// Tail returns what has happened since somebody last asked.
+// Tail returns the conversation events committed after q.After.
 func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	dropped, reads := c.tails.ask(q, c)
 	if q.Reads != nil && !reads {
@@ -88,15 +87,15 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	return t, nil
 }
 
-// watchable reports whether an entity is a conversation. The logs of people are their own: they say,
-// for example, whom somebody has blocked.
+// watchable reports whether an entity is a conversation. User logs are excluded, because they reveal
+// private actions such as blocks.
 func (c *Core) watchable(ref entity.Ref) bool {
 	channel := c.Registry.Channel(ref, "")
 	return channel != "" && !strings.HasSuffix(channel, ":")
 }
 
-// ask notes a question. It returns the last commit whose events the journal may lack, and whether it is
-// recorded already that they read messages.
+// ask updates an operator's cursor. It returns the last commit that may be missing from the journal, and
+// whether access to messages was already audited.
 func (ts *tailSet) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -105,15 +104,14 @@ func (ts *tailSet) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
 	}
 	before, known := ts.open[q.Who]
 	if !known {
-		dropped = c.published.Load() // Until now, nothing was written for them.
+		dropped = c.published.Load() // Earlier events were not journaled for this cursor.
 	}
 	ts.open[q.Who] = tailCursor{q.After, c.Clock.Elapsed(), q.Reads != nil}
 	ts.any.Store(true)
 	return dropped, before.reads
 }
 
-// seen returns the last commit that everybody who watches has seen, at most the given one. It forgets
-// those who no longer ask.
+// seen expires idle cursors, and returns the lowest commit among the remaining cursors and most.
 func (ts *tailSet) seen(now time.Duration, most uint64) uint64 {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()

@@ -14,55 +14,52 @@ import (
 	"kith/actors/mutant"
 )
 
-// The server keeps its own time: it adds the time that has passed, by a clock that cannot
-// be set, to the last moment whose time was reliable. It adjusts this to the machine's
-// clock as long as the two are close. If the machine's clock jumps, the server ignores it
-// until an operator confirms it. So a wrong clock never timestamps an event, and never deletes
-// anything too early.
+// The server keeps its own time, by adding monotonic elapsed time to the last trusted time. While the
+// system clock is close, the server slews toward it. If the system clock jumps, the server ignores it
+// until an operator accepts it. A wrong clock therefore cannot misdate events or expire data early.
 //
-// After a restart of the server the count continues, because the last commit contains the
-// machine's uptime. After a reboot of the machine it cannot. Then the server uses the
-// machine's clock if it is close to the last commit, or once it follows time servers;
-// until then it continues from the last commit.
+// The time survives a process restart, because each commit stores the machine's uptime. After a reboot,
+// the server adopts the system clock if it is close to the last commit, or once it is synchronized with
+// time servers. Until then, time continues from the last commit.
 
 const (
-	// maxClockOffset is how far the machine's clock may be from the server's time to be used. Time
-	// servers correct less than this; a wrong time zone is at least as much.
+	// maxClockOffset is the largest offset at which the system clock is still trusted. NTP corrections are
+	// smaller, and a wrong time zone is at least this large.
 	maxClockOffset = time.Hour
-	// maxAutoJump is how far time servers may move the time without an operator, because that
-	// deletes data. 90 d: whoever starts a machine that was off for longer is there to confirm it.
+	// maxAutoJump is the largest jump accepted from time servers without an operator, since a jump can
+	// expire data. If a machine was off for longer, the operator who starts it can confirm the time.
 	maxAutoJump = 90 * 24 * time.Hour
-	// slewDivisor is how fast the server's time is adjusted: by one second in two, so that it
-	// never runs backwards.
+	// slewDivisor limits clock adjustment to half of the elapsed time, so that time never runs backward.
 	slewDivisor = 2
-	// timeCommitInterval is the longest time without a commit. Each commit stores the time.
+	// timeCommitInterval is how often an idle server commits in order to store the time.
 	timeCommitInterval = 10 * time.Minute
-	// maxLate is how far the time may be set back before all timers are refired. It is how
-	// late they may be otherwise.
+	// maxLate is the largest backward correction that does not refire all timers. Timers can be late by
+	// this much.
 	maxLate = time.Minute
-	// minSleep is the shortest sleep of the machine that is noticed, because its clocks
-	// cannot be read at the same instant.
+	// minSleep is the shortest detectable system suspend. Smaller differences are noise from reading two
+	// clocks at different instants.
 	minSleep = time.Second
-	// uncertainPeriod is how long after a reboot a clock without time servers may still turn out to be behind.
-	// 1 d: a machine without a battery begins where it stopped, and finds them when it has a network.
+	// uncertainPeriod is how long after a reboot an unsynchronized clock is treated as possibly behind. A
+	// machine without a clock battery resumes from its shutdown time until it reaches a time server.
 	uncertainPeriod = 24 * time.Hour
-	// maxLeaderSkew is how far the time of a node may be from that of its leader. More than a message between them takes.
+	// maxLeaderSkew is the tolerated difference between a node's time and its leader's. It exceeds the
+	// network latency between them.
 	maxLeaderSkew = 200 * time.Millisecond
-	// maxLags bounds the corrections that are remembered, because each commit stores them.
+	// maxLags limits the recorded clock lags, because every commit stores them.
 	maxLags = 4
 )
 
 // ClockStatus is the operating system's report on its clock.
 type ClockStatus struct {
-	Boot   uint64        // identifies the current boot; 0: unknown
+	Boot   uint64        // boot id; 0 if unknown
 	Uptime time.Duration // since the boot, including sleep
-	Synced bool          // the clock follows time servers
+	Synced bool          // the clock is synchronized with time servers
 }
 
 // fastClock runs faster than real time, for development. It reports no ClockStatus.
 type fastClock struct {
 	base  Clock
-	zero  time.Time // when slow.Elapsed was 0
+	zero  time.Time // the time at which base.Elapsed was 0
 	speed time.Duration
 }
 
@@ -90,8 +87,8 @@ type serverClock struct {
 
 	lastCommit atomic.Int64 // Clock.Elapsed when a commit last stored the time
 
-	mu     sync.Mutex // held to replace known; guards what is below
-	warned bool       // the log says that the machine's clock is not used
+	mu     sync.Mutex // serializes updates of anchor, and guards the fields below
+	warned bool       // the rejected system clock has been logged
 }
 
 // clockAnchor pairs a trusted time with a reading of the monotonic clock. The current time is
@@ -100,20 +97,20 @@ type clockAnchor struct {
 	at      time.Time
 	elapsed time.Duration // Clock.Elapsed at that moment
 	slept   time.Duration // how long the machine had slept since the boot
-	offset  time.Duration // how far the machine's clock was ahead, if it is used
-	synced  bool          // the machine's clock followed time servers and was close
-	guessed bool          // after a reboot: the time continues from the last commit, for lack of a reliable clock
+	offset  time.Duration // how far the system clock was ahead, if it is trusted
+	synced  bool          // the system clock was synchronized and within maxClockOffset
+	guessed bool          // time continues from the last commit, because no clock is trusted after a reboot
 
 	rejected       bool               // the machine's clock is too far off
-	uncertainSince int64              // since when the time may be behind, in Unix milliseconds; 0: it is not
-	lags           []*entity.ClockLag // never changed, only replaced
+	uncertainSince int64              // Unix milliseconds since which the time may be behind, or 0
+	lags           []*entity.ClockLag // copy on write
 }
 
-// jump sets the time, which is right from now on. What has happened while it was in doubt may be as
-// much younger than it seems.
+// jump sets a new trusted time. A large forward jump records a lag, because events from the uncertain
+// period may be that much newer than their timestamps.
 func (n *clockAnchor) jump(to time.Time) {
 	var lags []*entity.ClockLag
-	for _, l := range n.lags { // If an earlier jump is taken back, so is its lag.
+	for _, l := range n.lags { // Undoing an earlier jump also reduces its lag.
 		if by := min(l.By, to.UnixMilli()-l.Through); by > 0 {
 			lags = append(lags, &entity.ClockLag{From: l.From, Through: l.Through, By: by})
 		}
@@ -124,8 +121,8 @@ func (n *clockAnchor) jump(to time.Time) {
 	n.at, n.uncertainSince, n.lags = to, 0, lags[max(0, len(lags)-maxLags):]
 }
 
-// start sets the time, from the last commit or, if the operator has confirmed it, from the
-// machine's clock. It returns the same as adjust.
+// start initializes the time from the last commit, or from the system clock if the operator has confirmed
+// it (right). It returns the result of adjust.
 func (k *serverClock) start(clock Clock, last entity.CommitMeta, right bool) (jumped time.Duration) {
 	w := clock.Status()
 	k.clock, k.boot = clock, w.Boot
@@ -144,7 +141,7 @@ func (k *serverClock) start(clock Clock, last entity.CommitMeta, right bool) (ju
 		}
 	}
 	k.anchor.Store(now)
-	return k.adjust() // If the clock follows time servers, use it before anything gets an old time.
+	return k.adjust() // Adopt a synchronized clock before anything is timestamped.
 }
 
 // now returns the server's time.
@@ -155,8 +152,8 @@ func (n *clockAnchor) after(elapsed time.Duration) time.Time {
 	return n.at.Add(passed + min(max(n.offset, -passed/slewDivisor), passed/slewDivisor))
 }
 
-// offset returns how far the machine's clock is ahead of the server's time, if it is so far
-// that it is not used, or else 0.
+// offset returns how far the system clock is ahead of the server's time, or 0 if it is within
+// maxClockOffset.
 func (k *serverClock) offset() time.Duration {
 	if off := k.clock.Now().Round(0).Sub(k.now()); off.Abs() > maxClockOffset {
 		return off
@@ -164,8 +161,8 @@ func (k *serverClock) offset() time.Duration {
 	return 0
 }
 
-// adjust adjusts the server's time to the machine's clock, if that is close or follows time
-// servers. It returns the difference if it was more than maxClockOffset.
+// adjust slews toward the system clock if it is close, or jumps to it if it has just become synchronized.
+// It returns the size of the jump, or 0.
 func (k *serverClock) adjust() (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -204,7 +201,7 @@ func (k *serverClock) accept() time.Duration {
 	return now.at.Sub(old.after(now.elapsed))
 }
 
-// follow sets the time to that of a cluster's leader, unless they are close.
+// follow adopts the cluster leader's time, unless the difference is within maxLeaderSkew.
 func (k *serverClock) follow(leader time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -214,7 +211,8 @@ func (k *serverClock) follow(leader time.Time) {
 	}
 }
 
-// takeOver goes on from the last commit of another leader: never before it, and with what that knew about the time.
+// takeOver inherits the clock state from the previous leader's last commit, and ensures that the time is
+// not earlier than that commit.
 func (k *serverClock) takeOver(last entity.CommitMeta) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -227,25 +225,26 @@ func (k *serverClock) takeOver(last entity.CommitMeta) {
 	k.anchor.Store(&now)
 }
 
-// FollowClock takes the time of a cluster's leader. So a machine with a wrong clock serves the right time, also when it leads next.
+// FollowClock adopts the cluster leader's time, so that a node with a wrong clock uses the right time even
+// if it becomes the leader.
 func (r *Replica) FollowClock(leader time.Time) {
 	if r.core.Load() == nil {
 		r.time.follow(leader)
 	}
 }
 
-// commitMeta returns what a commit stores about the time.
+// commitMeta returns the metadata to store with a commit.
 func (k *serverClock) commitMeta() entity.CommitMeta {
 	n, elapsed := k.anchor.Load(), k.clock.Elapsed()
 	k.lastCommit.Store(int64(elapsed))
 	m := entity.CommitMeta{At: n.after(elapsed), Boot: k.boot, Uptime: elapsed + n.slept, Synced: n.synced, Lags: n.lags}
-	if n.rejected { // A clock that nothing has contradicted gets the benefit of the doubt.
+	if n.rejected { // Persist the uncertainty only if the clocks actually disagree.
 		m.UncertainSince = n.uncertainSince
 	}
 	return m
 }
 
-// Now returns the server's time, which everything uses.
+// Now returns the server's time. Use it instead of the system clock.
 func (r *Replica) Now() time.Time {
 	if r.Mutant.Is(mutant.ClockTrusted) {
 		return r.Clock.Now()
@@ -253,8 +252,8 @@ func (r *Replica) Now() time.Time {
 	return r.time.now()
 }
 
-// MaxNow returns the later of the server's time and the machine's clock, which may be right
-// although it is not used.
+// MaxNow returns the later of the server's time and the system clock, since an untrusted clock may still
+// be correct.
 func (r *Replica) MaxNow() time.Time {
 	now, clock := r.Now(), r.Clock.Now().Round(0)
 	if clock.After(now) {
@@ -263,67 +262,66 @@ func (r *Replica) MaxNow() time.Time {
 	return now
 }
 
-// ClockOffset returns how far the machine's clock is ahead of the server's time, or 0 if it is
-// used.
+// ClockOffset returns how far an untrusted system clock is ahead of the server's time, or 0 if the clock
+// is trusted.
 func (r *Replica) ClockOffset() time.Duration { return r.time.offset() }
 
-// ClockGuessed reports whether the time continues from the last commit after a reboot,
-// because no reliable clock is known yet. If the machine was off for long, new events get
-// times that are too early. So a starting server waits for time servers.
+// ClockGuessed reports whether the time continues from the last commit because no clock has been trusted
+// since a reboot. New events would then be dated too early, so a starting server waits for time servers.
 func (r *Replica) ClockGuessed() bool { return r.time.anchor.Load().guessed }
 
 // AcceptClock sets the server's time to the machine's clock, which the operator has
 // confirmed. It returns the difference.
 func (c *Core) AcceptClock() time.Duration {
 	by := c.time.accept()
-	c.clockMoved(by, "an operator says so")
+	c.clockMoved(by, "accepted by operator")
 	return by
 }
 
-// clockMoved is called after the time was changed. If it was set back, all timers are refired.
+// clockMoved logs and persists a time jump, and refires all timers after a backward jump.
 func (c *Core) clockMoved(by time.Duration, why string) {
 	c.logMove(by, why)
 	if by < -maxLate {
 		c.timers.refireAll()
 	}
-	c.commitTime() // So that the next start knows it.
+	c.commitTime()
 }
 
 func (r *Replica) logMove(by time.Duration, why string) {
 	if by.Abs() > maxClockOffset {
-		r.Log.Warn("the server's time was set to the machine's clock", "moved", by, "why", why)
+		r.Log.Warn("server time set to the system clock", "moved", by, "why", why)
 	}
 }
 
-// commitMeta returns what a commit stores about the time.
+// commitMeta returns the metadata to store with a commit.
 func (c *Core) commitMeta() entity.CommitMeta {
 	m := c.time.commitMeta()
 	m.At, m.Refiring, m.Consumers = c.Now(), c.timers.refiring.Load(), c.consumers.progress()
 	return m
 }
 
-// commitTime causes a commit, which stores the time. Sync writes the row again.
+// commitTime triggers a commit in order to store the time. Sync overwrites the placeholder row.
 func (c *Core) commitTime() {
 	c.push(0, commitItem{out: entity.Outcome{Writes: []entity.Write{entity.RevisionRow(0, c.commitMeta())}}})
 }
 
-// compareClocks adjusts the server's time, and logs once if the machine's clock is not used.
+// compareClocks adjusts the server's time, and logs when the system clock is rejected or trusted again.
 func (c *Core) compareClocks() {
 	if c.time.clock.Elapsed()-time.Duration(c.time.lastCommit.Load()) >= timeCommitInterval && !c.full() {
 		c.commitTime()
 	}
 	if by := c.time.adjust(); by != 0 {
-		c.clockMoved(by, "it follows time servers")
+		c.clockMoved(by, "synchronized with time servers")
 	}
 	off := c.time.offset()
 	c.time.mu.Lock()
 	defer c.time.mu.Unlock()
 	switch {
 	case off != 0 && !c.time.warned:
-		c.Log.Error("the machine's clock has jumped and is not used; the server counts the time itself. Correct the clock, "+
+		c.Log.Error("system clock jumped and is being ignored; correct the clock "+
 			"or, if it is right, run: kith clock accept", "ahead", off, "time", c.time.now().UTC())
 	case off == 0 && c.time.warned:
-		c.Log.Info("the machine's clock is used again")
+		c.Log.Info("system clock is trusted again")
 	}
 	c.time.warned = off != 0
 }
@@ -343,17 +341,17 @@ func SystemClock() Clock {
 	return m
 }
 
-// Now is the time of day.
+// Now returns the wall clock time.
 func (systemClock) Now() time.Time { return time.Now() }
 
-// Elapsed is the time since the start, without that in which the machine slept.
+// Elapsed returns the monotonic time since startup, excluding system suspend.
 func (m systemClock) Elapsed() time.Duration { return time.Since(m.start) }
 
-// maxError is the kernel's estimated error from which on its clock does not follow a time
-// server. Setting the clock by hand sets the estimate to this value.
+// maxError is the error estimate at which Linux considers its clock unsynchronized. Setting the clock
+// manually resets the estimate to this value.
 const maxError = 16 * time.Second
 
-// Status reads from the kernel. What cannot be read is left zero.
+// Status queries the operating system. Unavailable fields are left zero.
 func (m systemClock) Status() (w ClockStatus) {
 	var up unix.Timespec
 	if m.boot != 0 && unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) == nil {

@@ -8,11 +8,11 @@ import (
 
 // commitItem is an outcome in the commit queue.
 type commitItem struct {
-	activation *Activation // nil: writes that belong to no Step
+	activation *Activation // nil for writes made outside a Step
 	job        *Job
 	out        entity.Outcome
 	at         int64 // the time that the Step saw; Unix milliseconds
-	bytes      int   // of the rows in out
+	bytes      int   // size of out.Writes
 
 	rowsRead, bytesRead int // from the store
 
@@ -20,21 +20,19 @@ type commitItem struct {
 	after       func()       // called when the outcome has been released; may be nil
 }
 
-// A Group is a number of outcomes that become durable together. It may not be used after
-// Release.
+// A Group is a batch of outcomes that are committed together. It must not be used after Release.
 type Group struct {
 	items    []commitItem
 	writes   []entity.Write
 	bytes    int
-	revision uint64 // of its commit; 0: it wrote nothing
-	shared   bool   // it went to the log of a cluster
+	revision uint64 // commit number; 0 if the group has no writes
+	shared   bool   // committed through the replicated log
 }
 
-// maxGroupBytes bounds a group, because its rows are in memory three times while it is
-// committed.
+// maxGroupBytes limits a group's size, because a commit holds three copies of its rows in memory.
 const maxGroupBytes = 16 << 20
 
-// bytesOf is the size of rows.
+// bytesOf returns the total size of the keys and values in writes.
 func bytesOf(writes []entity.Write) (n int) {
 	for i := range writes {
 		n += len(writes[i].Key) + len(writes[i].Val) + len(writes[i].End)
@@ -54,8 +52,8 @@ func (g *Group) add(queue []commitItem) int {
 	return len(queue)
 }
 
-// maxKept and maxKeptGroup are the capacities up to which the queue of a shard and a group
-// are reused, about 8 MB. Larger ones are freed after a burst.
+// maxKept and maxKeptGroup limit the capacity of reused shard queues and groups (about 8 MB), so that
+// memory is freed after a burst.
 const (
 	maxKept      = 1024
 	maxKeptGroup = 16 << 10
@@ -88,17 +86,17 @@ func (c *Core) Take() *Group {
 			c.firstShard = shardOf + 1 // Otherwise a busy shard could fill every group.
 		}
 		if left > 0 {
-			c.dirty.Or(1 << shardOf) // For the next group.
+			c.dirty.Or(1 << shardOf) // Leave the rest for the next group.
 		}
 	}
 	if len(g.items) == 0 {
-		return nil // An earlier Take has got them, before their shard was marked.
+		return nil // An earlier Take drained the shard before it was marked dirty.
 	}
 	return g
 }
 
 // Sync assigns a revision to a group and makes it durable. A group without writes needs no fsync, because
-// everything before it is durable already. In a cluster its answers still go through the log.
+// all earlier groups are already durable. In a cluster, its replies still go through the replicated log.
 func (c *Core) Sync(g *Group) error {
 	revision := c.revision + 1
 	for i := range g.items {
@@ -134,7 +132,7 @@ func (c *Core) Sync(g *Group) error {
 	return c.Storage.Commit(g.writes)
 }
 
-// commit makes writes durable that belong to no group.
+// commit durably stores writes outside of any group.
 func (c *Core) commit(writes []entity.Write) error {
 	if c.replicatedLog != nil {
 		return c.replicatedLog.Append(writes, &CommitResults{})
@@ -142,7 +140,7 @@ func (c *Core) commit(writes []entity.Write) error {
 	return c.Storage.Commit(writes)
 }
 
-// result returns what the caller of an outcome gets.
+// result converts the outcome to the caller's Result.
 func (it *commitItem) result() entity.Result {
 	return entity.Result{
 		Reply: it.out.Reply, Err: it.out.Err, Rows: it.rowsRead + len(it.out.Writes), Bytes: it.bytesRead + it.bytes,
@@ -163,8 +161,8 @@ func (c *Core) Release(g *Group) {
 		if it.job != nil && it.job.done != nil && !g.shared {
 			c.result(it.job.done, it.result())
 		}
-		// Tells come before events: a user who connects in between misses the events, and
-		// Welcome waits for their tells.
+		// Queue tells before publishing events. A user who connects in between misses the events, so
+		// InitialPositions must be able to wait for the tells.
 		if c.outbox.released(it); g.shared {
 			signals = append(signals, it.out.Signals...)
 		} else {

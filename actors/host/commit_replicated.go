@@ -8,29 +8,31 @@ import (
 	"kith/actors/pb"
 )
 
-// In a cluster, answers and events are in the same entry of the log as the rows. So every node publishes exactly what is
-// durable, once and in order, whoever leads; and a node that has all entries knows which of its calls were never run.
+// In a cluster, a commit's replies and events share one log entry with its rows. Every node therefore
+// publishes exactly the durable events, once and in order, across leader changes. A node that is caught up
+// also knows which of its calls never ran.
 
 // ReplicatedLog makes the commits of a Core durable on a majority of a cluster's nodes.
 type ReplicatedLog interface {
-	// Append returns nil when the writes are durable and this node's store has them. Each node then passes the CommitResults to
-	// Expect and Publish. After an error nobody knows whether that will happen, and the Core must end.
+	// Append returns nil once the writes are durable and applied to this node's store. Every node passes b
+	// to BeforeApply and Publish. After an error the entry's fate is unknown, and the Core must stop.
 	Append(writes []entity.Write, b *CommitResults) error
-	// Signal has all nodes pass signals to Signal, after the last CommitResults. They are not stored, and may be lost.
+	// Signal broadcasts signals to every node's Replica.Signal, ordered after the last Append. They are
+	// not stored, and may be lost.
 	Signal(signals []*entity.Event)
 }
 
 // CallID identifies a call within a cluster.
 type CallID struct {
-	Router uint64 // drawn by each node at its start; 0: there is no id
+	Router uint64 // chosen randomly by each node at startup; 0 means no id
 	Number uint64
 }
 
 // CommitResults holds the replies and events that are replicated with a commit's writes.
 type CommitResults struct {
-	Revision  uint64   // of its commit; 0: it wrote nothing
-	Written   []uint64 // the numbers of the entities whose rows it has changed
-	Journaled bool     // it has a row in the journal
+	Revision  uint64   // commit number; 0 if nothing was written
+	Written   []uint64 // numbers of the modified entities
+	Journaled bool     // the commit wrote a journal row
 	Calls     []CallResult
 }
 
@@ -38,15 +40,16 @@ type CommitResults struct {
 type CallResult struct {
 	ID           CallID
 	Result       entity.Result
-	TellsPending bool // tells are on their way to the user whose entity has run the call
+	TellsPending bool // the target user has undelivered tells
 	Events       []*entity.Event
 
-	// These are set by the node that waits for the result.
+	// To and Done are set by the node that awaits the result.
 	To   entity.Ref
 	Done func(entity.Result)
 }
 
-// SubmitWithID is Submit for a command in a cluster. Its result is in a CommitResults, also if it is refused.
+// SubmitWithID is like Submit for a command in a cluster. Its result, even an error, is delivered in a
+// CommitResults.
 func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
 	j := &Job{call: call, id: t}
 	if r, now := c.command(j); now {
@@ -54,12 +57,12 @@ func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
 	}
 }
 
-// Refuse answers a command that cannot be ordered.
+// Refuse replies with an error to a command that cannot be submitted.
 func (c *Core) Refuse(t CallID, why *entity.Error) {
 	c.push(0, commitItem{job: &Job{id: t}, out: entity.Outcome{Err: why}})
 }
 
-// replicate appends a group to the log. All groups before it are released.
+// replicate appends a group to the replicated log. All earlier groups must have been released.
 func (c *Core) replicate(g *Group, journaled bool) error {
 	b := &CommitResults{Revision: g.revision, Journaled: journaled, Calls: make([]CallResult, 0, len(g.items))}
 	told := map[entity.Ref]bool{}
@@ -89,7 +92,7 @@ func (c *Core) replicate(g *Group, journaled bool) error {
 	return c.replicatedLog.Append(g.writes, b)
 }
 
-// BeforeApply is called before the rows of a CommitResults can be read.
+// BeforeApply must be called before a commit's rows become readable.
 func (r *Replica) BeforeApply(b *CommitResults) {
 	for _, id := range b.Written {
 		r.lastWrites.record(id, b.Revision)
@@ -99,7 +102,8 @@ func (r *Replica) BeforeApply(b *CommitResults) {
 	}
 }
 
-// Publish passes on a CommitResults whose rows can be read. One goroutine calls it and Signal, in the order of the log.
+// Publish delivers a commit's replies and events once its rows are readable. Call Publish and Signal from
+// one goroutine, in log order.
 func (r *Replica) Publish(b *CommitResults) {
 	for i := range b.Calls {
 		n := &b.Calls[i]
@@ -115,7 +119,7 @@ func (r *Replica) Publish(b *CommitResults) {
 	r.finishCommit(b.Revision)
 }
 
-// Signal passes on signals.
+// Signal delivers signals to the listener.
 func (r *Replica) Signal(signals []*entity.Event) {
 	r.publishAll(signals)
 	r.finishCommit(0)
@@ -124,12 +128,13 @@ func (r *Replica) Signal(signals []*entity.Event) {
 // pendingRecipients holds the users who had undelivered tells when one of their calls was recently
 // answered. InitialPositions uses it on nodes that do not lead, which have no outbox.
 type pendingRecipients struct {
-	mu    sync.Mutex // guards what is below
+	mu    sync.Mutex // guards the fields below
 	since time.Duration
 	users map[entity.Ref]bool
 }
 
-// recipientTTL is how long they are kept. Welcome follows at once when a device is answered.
+// recipientTTL is the lifetime of the pendingRecipients set. It can be short, because InitialPositions
+// immediately follows the reply to a connecting device.
 const recipientTTL = time.Second
 
 func (a *pendingRecipients) add(user entity.Ref, now time.Duration) {
@@ -147,7 +152,7 @@ func (a *pendingRecipients) has(user entity.Ref) bool {
 	return a.users[user]
 }
 
-// expire is called between two commits.
+// expire clears the set once it is older than recipientTTL. It is called between commits.
 func (a *pendingRecipients) expire(now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -17,12 +17,12 @@ import (
 
 // Consumer handles the events that an entity.Consumer declares.
 type Consumer interface {
-	// Wants reports whether it handles the events of a tenant. It must return at once, because
-	// commits wait for it.
+	// Wants reports whether the consumer handles a tenant's events. It runs on the commit path, and must
+	// not block.
 	Wants(t entity.Tenant) bool
-	// Handle starts to handle an event and returns at once. It calls done from another goroutine.
-	// After an error the event is handled again later, for as long as the tenant's policy allows.
-	// The events of an entity come one at a time and in order, unless it has Concurrent. One may come twice.
+	// Handle starts processing an event without blocking, and calls done from another goroutine. A failed
+	// event is retried for as long as the tenant's policy allows. Delivery is at least once. Unless the
+	// consumer is Concurrent, each entity's events arrive one at a time and in order.
 	Handle(e entity.JournalEntry, done func(error))
 }
 
@@ -31,9 +31,9 @@ type Consumer interface {
 type consumerSet struct {
 	core   *Core
 	byName map[string]*consumerRunner // does not change after the start
-	all    []*consumerRunner          // by name
+	all    []*consumerRunner          // sorted by name
 
-	journal entity.Journal // of the next commit; the committer's
+	journal entity.Journal // for the next commit; owned by the committer
 	dropped atomic.Uint64  // the journal has no rows up to this commit
 }
 
@@ -46,82 +46,82 @@ type consumerRunner struct {
 	handler Consumer
 
 	progress       atomic.Pointer[entity.Progress] // everything up to here was handled or is in the outbox
-	stored         atomic.Pointer[entity.Progress] // the same in the latest commit
-	readScheduled  atomic.Bool                     // read will run
-	startedTenants atomic.Pointer[[]uint32]        // as in entity.Progress; the committer replaces it
-	wanted         atomic.Uint64                   // no commit after this one has an event for it; the committer raises it
+	stored         atomic.Pointer[entity.Progress] // progress as of the latest commit
+	readScheduled  atomic.Bool                     // a call to read is queued
+	startedTenants atomic.Pointer[[]uint32]        // see Progress.Begun; replaced by the committer
+	wanted         atomic.Uint64                   // last commit that may have an event for this consumer; set by the committer
 
-	reading      sync.Mutex    // held by read; guards what is below
-	commit       uint64        // the last one whose events were read
-	backfillKey  []byte        // while it reads all logs: the key of the last event; nil: it does not
-	lastBackfill time.Duration // when it last read some of them, by Clock.Elapsed
-	stuckAt      int64         // as in entity.Progress
-	faultLogged  bool          // the log says that reading has failed
+	reading      sync.Mutex    // held by read; guards the fields below
+	commit       uint64        // last commit read from the journal
+	backfillKey  []byte        // backfill cursor; nil when not backfilling
+	lastBackfill time.Duration // Clock.Elapsed at the last backfill read
+	stuckAt      int64         // see Progress.StuckAt
+	faultLogged  bool          // the current read failure has been logged
 
-	mu       sync.Mutex     // guards what is below
-	pages    []*journalPage // that are not done, oldest first
+	mu       sync.Mutex     // guards the fields below
+	pages    []*journalPage // unfinished pages, oldest first
 	queues   map[entity.Ref]*eventQueue
 	held     int  // events in memory
-	resumeAt int  // read again when no more than this are in memory; negative: when there are new ones
-	pause    bool // and after a pause, because it reads the past
+	resumeAt int  // read again when held drops to this; if negative, wait for new events
+	pause    bool // wait backfillPause before that read
 }
 
 // journalPage tracks the events found by one call of read.
 type journalPage struct {
-	until *entity.Progress // how far the consumer has come when all of it is done
-	left  int              // events that are not done
+	until *entity.Progress // the consumer's progress once this page is finished
+	left  int              // number of unfinished events
 }
 
 // eventQueue holds the buffered events of one entity. The first one is being handled.
 type eventQueue struct {
 	events []queuedEvent
-	begun  time.Duration // when the first one was begun, by Clock.Elapsed
+	begun  time.Duration // Clock.Elapsed when handling of the first event started
 
-	// The queue has moved to the outbox, and events are those whose rows are not durable yet.
+	// moved is set once the queue has spilled to the outbox. From then on, events holds only the entries
+	// whose outbox rows are not yet durable.
 	moved bool
-	first *entity.Tell // the event that was being handled then; nil: none
+	first *entity.Tell // the event in flight when the queue spilled, or nil
 }
 
 type queuedEvent struct {
 	seq      uint64
 	page     *journalPage
-	backfill bool // it was read in its log, not in the journal
+	backfill bool // read by the backfill rather than from the journal
 }
 
 const (
-	// maxBufferedEvents bounds the events of a consumer that are in memory. 16,384: about as many as a
-	// busy server has in half a second, and a megabyte.
+	// maxBufferedEvents limits a consumer's buffer to about 1 MB, or half a second of events on a busy
+	// server.
 	maxBufferedEvents = 16 << 10
-	// maxBackfillEvents bounds them while a consumer reads the past, so that new events do not wait for it.
+	// maxBackfillEvents limits buffered backfill events, so that they do not delay new events.
 	maxBackfillEvents = 256
-	// backfillPause is the time between two reads of the past. 5 ms: a million messages take 20 s, and a
-	// seventh of a core. Without a pause, one call in a hundred took 4 to 10 ms meanwhile, and with it
-	// half a millisecond (BenchmarkPast).
+	// backfillPause is the delay between backfill reads. A million messages take 20 s and a seventh of a
+	// core. The pause reduces p99 call latency during a backfill from 4-10 ms to 0.5 ms (BenchmarkPast).
 	backfillPause = 5 * time.Millisecond
-	// handleTimeout is how long a consumer may take for an event before its queue moves to the
-	// outbox. 2 s: most servers answer sooner, and a row in the outbox costs half a message.
+	// handleTimeout is how long an event can be in flight before its queue spills to the outbox. Most
+	// servers respond sooner, which avoids an outbox row that costs half as much as a message.
 	handleTimeout = 2 * time.Second
-	// backfillHandleTimeout is the same for an event of the past.
+	// backfillHandleTimeout replaces handleTimeout for backfilled events.
 	backfillHandleTimeout = time.Hour
-	// maxStuck is how long a consumer waits at a row of the journal that cannot be read. 3 d: an
-	// operator can mend the store after a weekend. Meanwhile the journal grows.
+	// maxStuck is how long a consumer retries an unreadable journal row before skipping it. It lets an
+	// operator repair the store after a weekend. The journal grows in the meantime.
 	maxStuck = 3 * 24 * time.Hour
 )
 
-// startConsumers starts the consumers where they were at the last commit. A new one begins now, or with the
-// oldest event of all logs. That must be durable before anything happens.
+// startConsumers resumes each consumer from its stored progress. A new consumer starts at the current
+// commit, or with a backfill. Its starting point is committed before any other write.
 func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	cs := &c.consumers
 	cs.core, cs.byName = c, map[string]*consumerRunner{}
 	if c.indexConsumer != nil && c.replicatedLog != nil {
 		kept, _ := c.journalStart(at)
-		cs.dropped.Store(kept) // At most, as an earlier leader has stored.
+		cs.dropped.Store(kept) // An upper bound, stored by an earlier leader.
 	}
 	before, begins := at.Consumers, false
 	for _, name := range slices.Sorted(maps.Keys(c.Consumers)) {
 		declared := c.Registry.Consumer(name)
 		if declared == nil {
-			return fmt.Errorf("no feature has the consumer %s", name)
+			return fmt.Errorf("no feature declares the consumer %s", name)
 		}
 		f := &consumerRunner{core: c, Consumer: declared, handler: c.Consumers[name], queues: map[entity.Ref]*eventQueue{}, resumeAt: -1}
 		if i := slices.IndexFunc(before, func(p *entity.Progress) bool { return p.Consumer == name }); i >= 0 {
@@ -139,11 +139,11 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	if !begins {
 		return nil
 	}
-	at.Consumers = cs.progress() // The time stays: nothing says yet that it is right.
+	at.Consumers = cs.progress() // Keep the stored time, since the current time is unverified.
 	return c.commit([]entity.Write{entity.RevisionRow(c.revision, at)})
 }
 
-// backfillStart returns a key before all logs for a consumer that wants the past.
+// backfillStart returns the initial backfill cursor, or nil if the consumer does not backfill.
 func (f *consumerRunner) backfillStart() []byte {
 	if f.Backfill {
 		return []byte{0}
@@ -151,7 +151,7 @@ func (f *consumerRunner) backfillStart() []byte {
 	return nil
 }
 
-// progress returns what a commit stores about the consumers.
+// progress returns the consumer positions to store with a commit.
 func (cs *consumerSet) progress() (all []*entity.Progress) {
 	for _, f := range cs.all {
 		come := f.progress.Load()
@@ -164,7 +164,7 @@ func (cs *consumerSet) progress() (all []*entity.Progress) {
 	return all
 }
 
-// indexed returns the last commit that the indexes of all nodes have read, if there may be any.
+// indexed returns the last commit that every node's index has read, or false if no node has an index.
 func (cs *consumerSet) indexed() (commit uint64, any bool) {
 	c := cs.core
 	if commit, any = c.Indexed(); c.indexConsumer == nil || c.OthersIndexed == nil {
@@ -180,7 +180,7 @@ func (cs *consumerSet) indexed() (commit uint64, any bool) {
 	return min(commit, others), true
 }
 
-// record adds an event to the journal if somebody wants it.
+// record adds an event to the journal if a consumer, an index or a tail needs it.
 func (cs *consumerSet) record(e *entity.Event) {
 	c := cs.core
 	wanted := c.tails.any.Load() || c.indexConsumer != nil && (c.indexer != nil || c.replicatedLog != nil) && c.indexConsumer.Consumes(e.Type.Number)
@@ -198,7 +198,8 @@ func (cs *consumerSet) record(e *entity.Event) {
 	}
 }
 
-// released wakes the consumers for whom a commit may have events. The others pass over it at the next tick.
+// released wakes the consumers that may have events in a commit. Other consumers skip past it on the next
+// tick.
 func (cs *consumerSet) released(revision uint64) {
 	for _, f := range cs.all {
 		if f.wanted.Load() >= revision {
@@ -207,8 +208,8 @@ func (cs *consumerSet) released(revision uint64) {
 	}
 }
 
-// tick moves events that take too long to the outbox, and deletes the part of the journal that all
-// consumers have handled. The same commit stores how far they have come.
+// tick spills slow events to the outbox, and trims the part of the journal that all consumers have
+// handled. The same commit stores their progress.
 func (cs *consumerSet) tick() {
 	done, changed := cs.core.journaled.Load(), false
 	for _, f := range cs.all {
@@ -227,18 +228,18 @@ func (cs *consumerSet) tick() {
 	}
 }
 
-// wake makes read run soon.
+// wake schedules a call to read, unless one is already queued.
 func (f *consumerRunner) wake() {
 	if !f.readScheduled.Swap(true) && !f.core.Scheduler.Query(f.read) {
 		f.readScheduled.Store(false) // The pool is full; tick tries again.
 	}
 }
 
-// read takes the events of the next commits, and then, while it reads the past, some from the logs.
+// read loads the next events from the journal and, during a backfill, from the logs.
 func (f *consumerRunner) read() {
 	f.reading.Lock()
 	defer f.reading.Unlock()
-	f.readScheduled.Store(false) // What becomes durable from now on needs another call.
+	f.readScheduled.Store(false) // Later commits must schedule another read.
 	room, past := f.capacity()
 	if room <= 0 {
 		return
@@ -247,12 +248,12 @@ func (f *consumerRunner) read() {
 	defer f.core.closeView(view)
 	var events []entity.JournalEntry
 	before, stuckAt := f.commit, f.stuckAt
-	if durable := min(f.core.published.Load(), f.core.journaled.Load()); f.wanted.Load() <= f.commit { // Read in this order.
-		f.commit = max(f.commit, durable) // The events in between are for others.
+	if durable := min(f.core.published.Load(), f.core.journaled.Load()); f.wanted.Load() <= f.commit { // wanted must be loaded last.
+		f.commit = max(f.commit, durable) // Skip commits with no events for this consumer.
 	}
 	err := entity.ReadJournal(view, f.commit, func(commit uint64, all []entity.JournalEntry) bool {
 		for _, e := range all {
-			// What is still ahead in the logs will be found there.
+			// Skip events that the backfill has yet to reach.
 			if f.wants(e) && (f.backfillKey == nil || e.Before(f.backfillKey)) {
 				events = append(events, e)
 			}
@@ -272,8 +273,8 @@ func (f *consumerRunner) read() {
 	}
 }
 
-// trackStall notes since when the journal cannot be read. After maxStuck the consumer goes on behind the
-// damage. One that wants the past reads all logs again, so it misses nothing.
+// trackStall records how long the journal has been unreadable. After maxStuck, the consumer skips the
+// corrupt rows. A Backfill consumer then rereads all logs, so it misses nothing.
 func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 	switch now := f.core.Now().UnixMilli(); {
 	case err == nil:
@@ -288,11 +289,11 @@ func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 		}
 		f.stuckAt, f.backfillKey = 0, f.backfillStart()
 		f.core.metrics.skipped.Add(float64(f.commit - from))
-		f.core.Log.Error("a consumer has skipped a damaged part of the journal", "consumer", f.Name, "commits", f.commit-from)
+		f.core.Log.Error("consumer skipped corrupt journal entries", "consumer", f.Name, "commits", f.commit-from)
 	}
 }
 
-// behind returns by how many commits the consumer is behind its last event.
+// behind returns the consumer's lag, in commits.
 func (f *consumerRunner) behind() float64 {
 	return max(0, float64(f.wanted.Load())-float64(f.progress.Load().Commit))
 }
@@ -302,8 +303,8 @@ func (f *consumerRunner) wants(e entity.JournalEntry) bool {
 	return f.Consumes(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.hasStarted(e.Ref.Tenant) && f.handler.Wants(e.Ref.Tenant)
 }
 
-// capacity returns how many events may be read, and how many of the past. If there is no room, read
-// runs again when half of the events are done.
+// capacity returns the free buffer space for all events and for backfilled events. If the buffer is full,
+// it arranges for read to resume once the buffer drains.
 func (f *consumerRunner) capacity() (all, past int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -317,8 +318,8 @@ func (f *consumerRunner) capacity() (all, past int) {
 	return most - f.held, maxBackfillEvents - f.held
 }
 
-// readLogs adds events of the past, in the order of their keys. It reads the same view as the
-// journal: whatever comes later is in the journal, after the key at which this ends.
+// readLogs appends backfilled events in key order. It must use the same view as the journal read, so that
+// no event is missed between the two.
 func (f *consumerRunner) readLogs(view entity.Reader, events []entity.JournalEntry, room int) ([]entity.JournalEntry, error) {
 	rows, ended := 0, true
 	err := entity.ReadLogs(view, f.backfillKey, func(key entity.Key, e entity.JournalEntry) bool {
@@ -337,18 +338,18 @@ func (f *consumerRunner) readLogs(view entity.Reader, events []entity.JournalEnt
 	return events, err
 }
 
-// failed logs once that the journal or a log cannot be read. The consumer tries again every second:
-// to go on without these events would hide the damage.
+// failed logs the first of a series of read errors. The consumer retries every second, because skipping
+// the events would hide the corruption.
 func (f *consumerRunner) failed(err error) {
 	if err != nil && !f.faultLogged {
 		f.core.metrics.unreadable.Inc()
-		f.core.Log.Error("a consumer cannot read what has happened; it waits", "consumer", f.Name, "error", err)
+		f.core.Log.Error("consumer failed to read events; retrying", "consumer", f.Name, "error", err)
 	}
 	f.faultLogged = err != nil
 }
 
-// add puts the events of a page into their queues, and begins with those that are first. Events from
-// recent on are of the past.
+// add queues a page of events, and starts any that are at the head of their queue. events[recent:] come
+// from the backfill.
 func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	p := &journalPage{until: &entity.Progress{Consumer: f.Name, Commit: f.commit, Read: f.backfillKey, StuckAt: f.stuckAt}, left: len(events)}
 	if f.core.Mutant.Is(mutant.ConsumerAhead) {
@@ -386,7 +387,8 @@ func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	}
 }
 
-// queue adds an event to its queue. If it is to be handled now, it returns the queue. f.mu is held.
+// queue appends an event to its entity's queue. It returns the queue if the event can start now, or nil.
+// f.mu must be held.
 func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQueue {
 	l := f.queues[e.Ref]
 	last, waits := uint64(0), l != nil
@@ -396,7 +398,7 @@ func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQue
 		last, waits = f.core.outbox.newest(pair{e.Ref, f.To(e.Ref.Tenant)})
 		l = &eventQueue{moved: waits, begun: f.core.Clock.Elapsed()}
 	}
-	if waits && e.Seq <= last { // It has come before.
+	if waits && e.Seq <= last { // Duplicate.
 		f.done(one)
 		return nil
 	}
@@ -422,7 +424,7 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 	defer func() {
 		if p := recover(); p != nil {
 			f.core.metrics.panics.Inc()
-			f.core.Log.Error("a consumer panicked", "consumer", f.Name, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+			f.core.Log.Error("consumer panicked", "consumer", f.Name, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 			done(errPanicked, true)
 		}
 	}()
@@ -431,10 +433,10 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 	}
 }
 
-var errPanicked = errors.New("the consumer has panicked at this event; the server's log has the details")
+var errPanicked = errors.New("the consumer panicked on this event; see the server log")
 
-// ended goes on after the first event of a queue was handled. If that has failed, the queue moves to
-// the outbox.
+// ended starts a queue's next event after the first one finishes. On failure, it spills the queue to the
+// outbox.
 func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, panicked bool) {
 	f.mu.Lock()
 	if err != nil && !l.moved && l.isFirst(e) {
@@ -442,7 +444,7 @@ func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, 
 	}
 	if l.moved || !l.isFirst(e) {
 		f.mu.Unlock()
-		if l.first != nil && l.first.Number == e.Seq { // If not, the consumer has said it twice.
+		if l.first != nil && l.first.Number == e.Seq { // Otherwise done was called twice.
 			f.core.outbox.consumerDone(l.first, err, panicked)
 		}
 		return
@@ -462,8 +464,8 @@ func (l *eventQueue) isFirst(e entity.JournalEntry) bool {
 	return len(l.events) > 0 && l.events[0].seq == e.Seq
 }
 
-// spillSlow moves the queues whose first event takes too long to the outbox. If the whole past takes
-// long, it stays where it is: in the logs.
+// spillSlow spills the queues whose first event has timed out. Backfilled events get a much longer
+// timeout, so that a slow backfill does not copy the logs to the outbox.
 func (f *consumerRunner) spillSlow() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -474,7 +476,7 @@ func (f *consumerRunner) spillSlow() {
 			late = append(late, ref)
 		}
 	}
-	slices.SortFunc(late, func(a, b entity.Ref) int { return strings.Compare(a.String(), b.String()) }) // The simulation repeats it.
+	slices.SortFunc(late, func(a, b entity.Ref) int { return strings.Compare(a.String(), b.String()) }) // The simulation needs a deterministic order.
 	for _, ref := range late {
 		f.spill(ref, f.queues[ref])
 	}
@@ -494,10 +496,10 @@ func (f *consumerRunner) spill(ref entity.Ref, l *eventQueue) {
 	}
 }
 
-// store writes the row of an event, after which the outbox has it.
+// store writes an event's outbox row, and dequeues the event once the row is durable.
 func (f *consumerRunner) store(ref entity.Ref, l *eventQueue, t *entity.Tell) {
 	it := commitItem{out: entity.Outcome{Writes: []entity.Write{t.Store()}}}
-	if t != l.first { // The outbox has that one already.
+	if t != l.first { // The outbox has already adopted l.first.
 		it.out.Tells = []*entity.Tell{t}
 	}
 	it.after = func() {
@@ -508,7 +510,7 @@ func (f *consumerRunner) store(ref entity.Ref, l *eventQueue, t *entity.Tell) {
 	f.core.enqueueWrites(ref.Shard(), it)
 }
 
-// dequeue removes the first event of a queue. f.mu is held.
+// dequeue removes the first event of a queue. f.mu must be held.
 func (f *consumerRunner) dequeue(ref entity.Ref, l *eventQueue) {
 	f.done(l.events[0])
 	if l.events = l.events[1:]; len(l.events) == 0 {
@@ -522,7 +524,8 @@ func (f *consumerRunner) done(one queuedEvent) {
 	f.held--
 }
 
-// advance notes how far the consumer has come, and reads more if there is room. f.mu is held.
+// advance moves the consumer's progress past finished pages, and schedules a read if there is room. f.mu
+// must be held.
 func (f *consumerRunner) advance() {
 	for len(f.pages) > 0 && f.pages[0].left == 0 {
 		f.progress.Store(f.pages[0].until)
@@ -541,12 +544,12 @@ func (f *consumerRunner) advance() {
 
 // The rest of this file supports StartEvent and Concurrent (see entity.Consumer).
 
-// concurrentRetryDelay is the pause after which a consumer with Concurrent gets an event again that has failed. It fails
-// only while the server is overloaded or stops.
+// concurrentRetryDelay is the retry delay for Concurrent consumers, which fail only during overload or
+// shutdown.
 const concurrentRetryDelay = time.Second
 
-// startTenant notes that the event with which the consumer begins has happened in a tenant. The commit of
-// that event stores it, so no later event is missed.
+// startTenant enables the consumer for a tenant when its StartEvent occurs. This is stored in the same
+// commit as the event, so no later event is missed.
 func (f *consumerRunner) startTenant(t entity.Tenant) {
 	old := *f.startedTenants.Load()
 	if at, known := slices.BinarySearch(old, uint32(t)); !known {
@@ -559,7 +562,7 @@ func (f *consumerRunner) hasStarted(t entity.Tenant) bool {
 	return known || f.StartEvent == nil
 }
 
-// withStartedTenants adds to how far the consumer has come in which tenants it has begun.
+// withStartedTenants returns the given progress with the list of started tenants filled in.
 func (f *consumerRunner) withStartedTenants(come *entity.Progress) *entity.Progress {
 	if begun := *f.startedTenants.Load(); len(begun) > 0 {
 		come = come.CloneVT()
@@ -568,8 +571,8 @@ func (f *consumerRunner) withStartedTenants(come *entity.Progress) *entity.Progr
 	return come
 }
 
-// beginConcurrent handles an event that waits in no queue. One that makes the consumer panic is dropped, because it would keep
-// the journal for ever.
+// beginConcurrent handles an event without queueing it, and retries on error. An event that causes a panic
+// is dropped, because it would prevent the journal from ever being trimmed.
 func (f *consumerRunner) beginConcurrent(e entity.JournalEntry, p *journalPage) {
 	var once sync.Once
 	f.handle(e, func(err error, panicked bool) {

@@ -14,7 +14,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Storage is what a Core needs of the store.
+// Storage is the store interface that a Core uses.
 type Storage interface {
 	// Commit makes a group of writes durable: one batch, one fsync. If it fails, the group
 	// may or may not be on the disk, and the process must end.
@@ -28,23 +28,23 @@ type Storage interface {
 	Low() bool
 }
 
-// A Clock has the time of day, which may be set wrong, the time since some fixed moment,
-// which cannot be set, and what the machine says about how reliable the first is.
+// A Clock provides wall time, which may be wrong, monotonic elapsed time, and the system's clock
+// synchronization status.
 type Clock interface {
 	Now() time.Time
 	Elapsed() time.Duration
 	Status() ClockStatus
 }
 
-// A Scheduler decides when work runs. Each of its methods returns at once.
+// A Scheduler decides when work runs. Its methods must not block.
 type Scheduler interface {
 	// Spawn prepares to run the jobs of an activation.
 	Spawn(a *Activation)
-	// Send runs b.Run(j) later. The jobs of an activation run one at a time, in order.
+	// Send schedules a.Run(j). An activation's jobs run one at a time, in order.
 	Send(a *Activation, j *Job)
 	// Stop removes an activation that has no jobs left.
 	Stop(a *Activation)
-	// Wake makes Take, Sync and Release run soon.
+	// Wake schedules Take, Sync and Release.
 	Wake()
 	// Query runs f soon, on another goroutine. It returns false if it will not run f,
 	// because the scheduler is stopping or too many queries are waiting.
@@ -65,42 +65,44 @@ type Listener interface {
 
 // ExternalResolver answers the asks that entities address to external servers.
 type ExternalResolver interface {
-	// Answer starts to get an answer and returns at once. Soon afterwards it calls q.Answer,
-	// with an error if there is no answer, and then done, both from another goroutine.
+	// Answer starts resolving q without blocking. From another goroutine, it must soon call q.Answer with
+	// a reply or an error, and then done.
 	Answer(q *entity.PendingAsk, done func())
 }
 
-// Config has the parts and the limits of a Core.
+// Config holds a Core's dependencies and limits.
 type Config struct {
 	Registry  *entity.Registry
 	Storage   Storage
 	Clock     Clock
 	Scheduler Scheduler
-	Listener  Listener // nil: events go nowhere
+	Listener  Listener // nil discards events
 	Log       *slog.Logger
 
-	// ClockSpeed makes the server's time run so much faster, if it is above 1. Timeouts stay as they are.
+	// ClockSpeed, if greater than 1, speeds up the server's time by this factor. Timeouts are unaffected.
 	ClockSpeed uint16
 
-	// Consumers handle the events that features follow, by the names of entity.Consumer.
+	// Consumers maps the name of each entity.Consumer to its handler.
 	Consumers map[string]Consumer
-	// Index has the rows of the consumer that keeps an index; nil: the node has none.
+	// Index stores the search index. If nil, the node has no index.
 	Index IndexStore
-	// MaxIndexJobs bounds the entities that wait for the index; beyond it the journal is read no further. Default 256 Ki: about 40 MB.
+	// MaxIndexJobs limits the entities with pending index updates. At the limit, the indexer stops reading
+	// the journal. The default of 262,144 uses about 40 MB.
 	MaxIndexJobs int
-	// IndexPaused, if set, says when a Host must leave it to the caller to run IndexSome. It is for tests and measurements.
+	// IndexPaused, if set, pauses background indexing while it returns true, so that tests and benchmarks
+	// can call IndexSome themselves.
 	IndexPaused func() bool
-	// OthersIndexed, in a cluster, returns the last commit that the indexes of the other nodes have all read, so that the
-	// journal is kept for them. If it is nil or reports false, there are no others.
+	// OthersIndexed returns the last commit that all other nodes have indexed, so that the journal is
+	// retained for them. If it is nil or returns false, there are no other indexes.
 	OthersIndexed func() (commit uint64, any bool)
-	// Full, if set, says in place of Storage.Low when only deletions may be committed.
+	// Full, if set, overrides Storage.Low in deciding when to accept only deletions.
 	Full func() bool
-	// Resolver answers their questions to other servers; nil: all are refused.
+	// Resolver answers asks to external servers. If nil, all such asks fail.
 	Resolver ExternalResolver
 
-	// Online reports whether a user is connected to this node; nil: nobody is.
+	// Online reports whether a user is connected to this node. If nil, all users are offline.
 	Online func(entity.Ref) bool
-	// Rooms knows who is in the rooms of this node; nil: nobody is.
+	// Rooms provides room presence. If nil, all rooms are empty.
 	Rooms entity.RoomPresence
 
 	// Tenants are the policies of the configured tenants, by name.
@@ -110,29 +112,25 @@ type Config struct {
 	// no longer tell what is durable.
 	Fatal func(error)
 
-	// MaxMailbox is how many client calls may wait for one entity; default 1024.
-	// Tells wait in their rows and are not counted.
+	// MaxMailbox limits the client calls queued for one entity. Tells do not count, because they queue in
+	// the outbox. The default is 1,024.
 	MaxMailbox int
-	// MaxTellsPerCaller is how many tells of one caller may run at a time; default 256.
+	// MaxTellsPerCaller limits each caller's concurrent tells. The default is 256.
 	MaxTellsPerCaller int
-	// MaxUnreleased is how many outcomes may wait to become durable before
-	// client calls are refused; default 65,536.
+	// MaxUnreleased is the number of uncommitted outcomes at which client calls are rejected. The default
+	// is 65,536.
 	MaxUnreleased int
-	// MaxUnreleasedBytes is how many bytes of rows may wait to become durable before
-	// client calls are refused; default DefaultMaxUnreleasedBytes. A disk that stalls must
-	// not fill the memory.
+	// MaxUnreleasedBytes is the size of uncommitted rows at which client calls are rejected, so that a
+	// stalled disk cannot exhaust memory. The default is DefaultMaxUnreleasedBytes.
 	MaxUnreleasedBytes int64
-	// MaxLoadedBytes is about how much memory the loaded entities may take together; default 1 GiB.
-	// Beyond it, the idle ones that were used least recently are unloaded.
+	// MaxLoadedBytes is the approximate memory limit for loaded entities. Above it, idle entities are
+	// evicted in LRU order. The default is 1 GiB.
 	MaxLoadedBytes int64
-	// IdleAfter is how long an entity stays in memory without a call; default
-	// five minutes.
+	// IdleAfter is how long an idle entity stays loaded. The default is 5 minutes.
 	IdleAfter time.Duration
-	// ShortLived reports whether an entity is usually called once and then not for a long time.
-	// Such entities stay in memory for ShortIdleAfter only, default half a second. Users are:
-	// their devices connect and then are silent for hours. With 15,000 silent connections
-	// (kith load idle --spawn) it lowered the memory of each from 9.1 to 4.3-5.7 KiB.
-	// nil: no entity is.
+	// ShortLived, if set, selects entities to unload after only ShortIdleAfter (default 500 ms). This
+	// suits users, whose devices connect and then stay idle for hours. With 15,000 idle connections (kith
+	// load idle --spawn), it reduced memory per connection from 9.1 KiB to 4.3-5.7 KiB.
 	ShortLived     func(entity.Ref) bool
 	ShortIdleAfter time.Duration
 
@@ -140,19 +138,18 @@ type Config struct {
 	// far from the time of the last commit.
 	TrustClock bool
 
-	// TimersPaused keeps all timers from running until BeginTimers: a restored store may have some of
-	// people who are still to be erased again.
+	// TimersPaused holds all timers until BeginTimers is called. A restored store may contain timers of
+	// users whose erasure has yet to be reapplied.
 	TimersPaused bool
 
 	// RestoredAt is when the store was created or last restored, in Unix seconds.
 	RestoredAt int64
 
-	// Observe, if set, receives every outcome before it is durable. The simulation compares
-	// it with that of its model. Writes that belong to no Step have no activation and no job.
+	// Observe, if set, receives every outcome before it is durable, so that the simulation can compare it
+	// with its model. a and j are nil for writes made outside a Step.
 	Observe func(a *Activation, j *Job, env entity.Env, out *entity.Outcome)
 
-	// Answered, if set, receives the answers that a Step has just got from other entities.
-	// It is for the simulation, too.
+	// Answered, if set, receives each batch of answered asks. Only the simulation uses it.
 	Answered func([]*entity.PendingAsk)
 
 	// Mutant activates a deliberate bug, in builds with -tags mutants.
@@ -169,47 +166,47 @@ const (
 	defaultBriefAfter     = 500 * time.Millisecond
 )
 
-// DefaultMaxUnreleasedBytes is 256 MiB. It is exported so that machines with little memory
-// can use a part of it.
+// DefaultMaxUnreleasedBytes is the default for Config.MaxUnreleasedBytes. It is exported so that small
+// machines can use a fraction of it.
 const DefaultMaxUnreleasedBytes = 256 << 20
 
-// A Core runs the entities. Of all nodes of a cluster only the leader has one, and only for as long as it leads.
+// A Core runs the entities. In a cluster, only the current leader has a Core.
 type Core struct {
 	*Replica
 	Scheduler Scheduler
 
-	replicatedLog ReplicatedLog // nil: this is the only node, and commits go straight to the store; the committer's
+	replicatedLog ReplicatedLog // nil on a single node; owned by the committer
 	ended         atomic.Bool
 
 	shards     [entity.Shards]shard
 	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
 	unreleased atomic.Int64  // jobs accepted and not yet released
-	bytes      atomic.Int64  // of rows that wait to become durable
+	bytes      atomic.Int64  // size of uncommitted rows
 	loaded     atomic.Int64  // the sum of the activations' bytes
-	revision   uint64        // of the last commit; the committer's
-	firstShard int           // with which the next group begins; the committer's
+	revision   uint64        // last commit; owned by the committer
+	firstShard int           // first shard of the next group; owned by the committer
 	groups     sync.Pool     // of *Group
 	outbox     outbox
 	consumers  consumerSet
 	tails      tailSet
-	auditMu    sync.Mutex // held while an audit record is recorded
+	auditMu    sync.Mutex // serializes RecordAudit
 	timers     timerRunner
 	sweeper    sweeper
 	throttle   throttle
 	budgets    timeBudgets
-	unknown    sync.Map // the names of unknown methods for which commands are waiting
+	unknown    sync.Map // unknown method names that have been logged
 }
 
-// A shard is a slice of the entities and their commit queue.
+// A shard holds a partition of the loaded entities and their commit queue.
 type shard struct {
-	mu          sync.Mutex // guards what is below; held for a few instructions
+	mu          sync.Mutex // guards the fields below; held for a few instructions
 	activations map[entity.Ref]*Activation
 	lru         list.List // of the activations, the least recently used first
 	queue       []commitItem
 }
 
-// NewCore opens a node on a store: it numbers new tenants and finds the tells that were
-// not delivered yet. Nothing runs until the scheduler does.
+// NewCore opens a single node on a store. It assigns numbers to new tenants, and loads undelivered tells.
+// No work runs until the scheduler starts.
 func NewCore(cfg Config) (*Core, error) {
 	r, err := NewReplica(cfg)
 	if err != nil {
@@ -218,7 +215,8 @@ func NewCore(cfg Config) (*Core, error) {
 	return r.NewCore(cfg.Scheduler, nil)
 }
 
-// NewCore begins to run the entities where the last commit has left them. With a log, the replica must have all its entries.
+// NewCore resumes running entities from the last commit. If log is not nil, the replica must have applied
+// all of its entries.
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
 	c.outbox.core, c.timers.core, c.sweeper.core = c, c, c
@@ -246,7 +244,8 @@ func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	return c, nil
 }
 
-// End makes a Core begin nothing more, because another one may take its place. Whatever it has not committed is dropped.
+// End stops the Core from starting new work, so that another Core can replace it. Uncommitted outcomes are
+// dropped.
 func (c *Core) End() {
 	c.ended.Store(true)
 	c.Replica.core.CompareAndSwap(c, nil)
@@ -266,7 +265,8 @@ func (c *Core) Submit(call *entity.Call, done func(entity.Result)) {
 	}
 }
 
-// command sends a call to its entity. If there is no room for it, or no need, it returns the result.
+// command queues a call on its entity. If the call is rejected or throttled, it returns the result
+// immediately, with now set.
 func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	call := j.call
 	if c.policyOf(call) == nil {
@@ -294,8 +294,8 @@ func (r *Replica) overloaded(err *entity.Error) entity.Result {
 	return entity.Result{Err: err}
 }
 
-// post sends a job to an entity, and loads the entity if it is not in memory. It returns
-// false if more than bound calls are waiting there; 0 is no bound.
+// post sends a job to an entity, loading the entity if needed. It returns false if bound calls are already
+// queued. A bound of 0 means no limit.
 func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	if c.ended.Load() {
 		return true
@@ -328,7 +328,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 // Idle reports whether every accepted call has been released and every query
 // answered.
 func (c *Core) Idle() bool {
-	// The order matters: a call is added to unreleased before it is removed from entered.
+	// The order matters: a call is added to unreleased before it is removed from inFlight.
 	return c.inFlight.Load() == 0 && c.unreleased.Load() == 0
 }
 

@@ -21,15 +21,15 @@ import (
 type Host struct {
 	*Core
 	reader        *Reader
-	ownsReader    bool        // it was started with its reader, and stops it
-	onCommitError func(error) // gets the error of a commit
+	ownsReader    bool // Stop also stops reader
+	onCommitError func(error)
 
 	system           *actor.ActorSystem
 	workers          *dispatcher
 	wake             chan struct{}
 	durable          chan *Group
 	releasing        sync.WaitGroup                   // the groups in durable, and the one that is being released
-	replicateRequest atomic.Pointer[replicateRequest] // for the committer, by Replicate
+	replicateRequest atomic.Pointer[replicateRequest] // passed from Replicate to the committer
 	draining         atomic.Bool
 
 	stop    context.CancelFunc
@@ -50,8 +50,8 @@ const (
 	turnsPerWorker = 64
 )
 
-// Start opens a single node on a store and runs it until Stop. It sets cfg.Scheduler. Without
-// cfg.Clock it uses that of the machine.
+// Start opens a single node on a store and runs it until Stop. It overrides cfg.Scheduler. cfg.Clock
+// defaults to SystemClock.
 func Start(cfg Config) (*Host, error) {
 	r, err := Open(cfg)
 	if err != nil {
@@ -66,13 +66,14 @@ func Start(cfg Config) (*Host, error) {
 	return h, nil
 }
 
-// Lead runs the entities until Stop. log is nil on a single node. If a commit fails, the Host calls lost and commits no more.
+// Lead runs the entities until Stop. log is nil on a single node. If a commit fails, the Host calls lost
+// and stops committing.
 func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
 		reader: r, onCommitError: lost, stop: cancel,
 		system: actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
-			return slog.New(slog.DiscardHandler) // The core has metrics for what it would log.
+			return slog.New(slog.DiscardHandler) // The Core's metrics cover these events.
 		})),
 		wake:    make(chan struct{}, 1),
 		durable: make(chan *Group, 1), // One group is released while the next one syncs.
@@ -92,7 +93,8 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	return h, nil
 }
 
-// Replicate makes a single node commit through the log of a cluster. It returns when everything from before is published.
+// Replicate switches a single node to a cluster's replicated log. It returns once all earlier commits are
+// published.
 func (h *Host) Replicate(log ReplicatedLog) {
 	s := &replicateRequest{log, make(chan struct{})}
 	h.replicateRequest.Store(s)
@@ -100,9 +102,9 @@ func (h *Host) Replicate(log ReplicatedLog) {
 	<-s.begun
 }
 
-// Submit is Core.Submit until the host stops.
+// Submit is like Core.Submit, but rejects calls during shutdown.
 func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
-	h.inFlight.Add(1) // Before draining is read, so that Stop waits for this call.
+	h.inFlight.Add(1) // Increment before checking draining, so that Stop waits for this call.
 	defer h.inFlight.Add(-1)
 	if h.draining.Load() {
 		done(h.overloaded(entity.ErrServerStopping))
@@ -111,8 +113,8 @@ func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
 	h.Core.Submit(call, done)
 }
 
-// Stop refuses new calls and queries, waits until all accepted ones have been answered or
-// ctx ends, and stops.
+// Stop shuts down gracefully. It rejects new calls and queries, and waits for accepted ones until ctx is
+// done.
 func (h *Host) Stop(ctx context.Context) error {
 	if h.draining.Store(true); h.ownsReader {
 		h.reader.Drain()
@@ -124,7 +126,7 @@ func (h *Host) Stop(ctx context.Context) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			err = fmt.Errorf("calls were still on their way: %w", ctx.Err())
+			err = fmt.Errorf("calls still in flight: %w", ctx.Err())
 		}
 	}
 	if h.Abandon(); h.ownsReader {
@@ -133,13 +135,13 @@ func (h *Host) Stop(ctx context.Context) error {
 	return err
 }
 
-// Abandon stops at once, and answers no more calls.
+// Abandon stops immediately, without replying to pending calls.
 func (h *Host) Abandon() {
 	h.stop()
 	h.End()
 	h.workers.stop()
 	h.running.Wait()
-	h.End() // For the metrics, which the last turns have changed.
+	h.End() // Reset the metrics that the last jobs changed.
 	h.system.Shutdown()
 }
 
@@ -157,7 +159,7 @@ func (h *Host) commit(ctx context.Context) {
 				h.onCommitError(fmt.Errorf("commit: %w", err))
 				return
 			}
-			if g.shared { // Little is left to do, and the next group has to know its tells.
+			if g.shared { // Release inline: it is cheap, and the next group must see these tells.
 				h.Release(g)
 				continue
 			}
@@ -167,7 +169,7 @@ func (h *Host) commit(ctx context.Context) {
 	}
 }
 
-// next returns the next group, after it has done what Replicate asks for.
+// next applies any pending Replicate request, and returns the next group.
 func (h *Host) next() *Group {
 	if h.replicateRequest.Load() != nil {
 		s := h.replicateRequest.Swap(nil)
@@ -186,7 +188,8 @@ func (h *Host) release() {
 	}
 }
 
-// Tick is Core.Tick for a host that also ticks by itself. Tests call it to save a second.
+// Tick runs Core.Tick, serialized with the background ticker. Tests call it to avoid waiting for the next
+// tick.
 func (h *Host) Tick() {
 	h.ticking.Lock()
 	defer h.ticking.Unlock()
@@ -227,7 +230,7 @@ func (a actorScheduler) Stop(b *Activation) { a.system.Root.Stop(b.Handle.(*acto
 func (a actorScheduler) Wake() {
 	select {
 	case a.wake <- struct{}{}:
-	default: // It has been told and has not looked yet.
+	default: // A wakeup is already pending.
 	}
 }
 
@@ -236,7 +239,7 @@ func (a actorScheduler) Query(f func()) bool {
 	return !a.draining.Load() && queryPool{r: a.reader}.Query(f)
 }
 
-// After runs f later, on a goroutine of its own.
+// After runs f in its own goroutine after d.
 func (actorScheduler) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
 
 // entityActor runs the jobs of one activation.
@@ -246,8 +249,8 @@ type entityActor struct {
 	ran        int
 }
 
-// Receive runs a job of the entity. Panics of features are handled below; one that gets
-// here means that an invariant of the host is broken.
+// Receive runs a job. The kernel recovers panics in features, so a panic here means a broken host
+// invariant and is fatal.
 func (t *entityActor) Receive(ctx actor.Context) {
 	j, ok := ctx.Message().(*Job)
 	if !ok {
@@ -269,7 +272,7 @@ func (t *entityActor) Receive(ctx actor.Context) {
 type dispatcher struct {
 	running *sync.WaitGroup
 
-	mu      sync.Mutex // guards what is below
+	mu      sync.Mutex // guards the fields below
 	more    sync.Cond
 	waiting fifo[func()] // at most one for each live entity
 	stopped bool
@@ -291,8 +294,8 @@ func (w *dispatcher) start() {
 	}
 }
 
-// stop lets each worker finish its current turn. Everything else is never run, because
-// the store may be closed by then.
+// stop lets each worker finish its current turn. Queued turns are dropped, because the store may be about
+// to close.
 func (w *dispatcher) stop() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -323,7 +326,7 @@ func (w *dispatcher) addWorker() {
 	}
 }
 
-// Schedule never blocks the sender.
+// Schedule queues an actor's turn without blocking.
 func (w *dispatcher) Schedule(turn func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -331,13 +334,13 @@ func (w *dispatcher) Schedule(turn func()) {
 	w.more.Signal()
 }
 
-// Throughput is how many messages of one actor are handled in a row.
+// Throughput returns the number of messages that an actor handles before yielding.
 func (w *dispatcher) Throughput() int { return turnsPerWorker }
 
 // Await submits a call, and waits for its reply.
 func (h *Host) Await(call *entity.Call) (proto.Message, error) { return Await(h.Submit, call) }
 
-// Await submits a call in some way, and waits for its reply.
+// Await passes a call to submit, and waits for its reply.
 func Await(submit func(*entity.Call, func(entity.Result)), call *entity.Call) (proto.Message, error) {
 	answer := make(chan entity.Result, 1)
 	submit(call, func(r entity.Result) { answer <- r })

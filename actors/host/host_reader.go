@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A Reader is a Replica in production: a pool runs its queries, and a goroutine keeps its index.
+// A Reader runs a Replica in production, with a worker pool for queries and a goroutine for indexing.
 type Reader struct {
 	*Replica
 
@@ -18,7 +18,7 @@ type Reader struct {
 	running  sync.WaitGroup
 }
 
-// Open runs a Replica until Stop. It sets cfg.Scheduler. Without cfg.Clock it uses that of the machine.
+// Open runs a Replica until Stop. It overrides cfg.Scheduler. cfg.Clock defaults to SystemClock.
 func Open(cfg Config) (r *Reader, err error) {
 	r = &Reader{queries: make(chan func(), maxWaiting+1)} // One more for timers.tick.
 	if cfg.Scheduler = (queryPool{r: r}); cfg.Clock == nil {
@@ -38,17 +38,17 @@ func Open(cfg Config) (r *Reader, err error) {
 	return r, nil
 }
 
-// Drain refuses queries from now on.
+// Drain makes the Reader reject new queries.
 func (r *Reader) Drain() { r.draining.Store(true) }
 
-// Stop returns when no query is running. Those that wait are not answered.
+// Stop waits for running queries to finish. Queued queries receive no reply.
 func (r *Reader) Stop() {
 	r.Drain()
 	r.stop()
 	r.running.Wait()
 }
 
-// Answering reports whether any query has not been answered.
+// Answering reports whether any query is in flight.
 func (r *Reader) Answering() bool { return r.inFlight.Load() > 0 }
 
 func (r *Reader) answer(ctx context.Context) {
@@ -62,7 +62,7 @@ func (r *Reader) answer(ctx context.Context) {
 	}
 }
 
-// index keeps the index up to date. After each piece of work it rests, so that messages come first.
+// index keeps the index up to date. It sleeps between batches, to leave CPU time for messages.
 func (r *Reader) index(ctx context.Context) {
 	for rest := time.Duration(0); ; {
 		select {
@@ -79,8 +79,8 @@ func (r *Reader) index(ctx context.Context) {
 	}
 }
 
-// CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than timeout, the
-// index loses the conversations that it is late with, until it has entered them again.
+// CleanIndex waits until the index contains no text that was deleted before the call. After timeout, it
+// removes the lagging conversations from the index, to be reindexed later.
 func (r *Reader) CleanIndex(ctx context.Context, timeout time.Duration) error {
 	wanted := r.journaled.Load()
 	for end := time.Now().Add(timeout); !r.indexClean(wanted); {
@@ -115,5 +115,5 @@ func (p queryPool) Query(f func()) bool {
 	}
 }
 
-// After runs f later, on a goroutine of its own.
+// After runs f in its own goroutine after d.
 func (queryPool) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }

@@ -14,7 +14,7 @@ import (
 	"kith/actors/entity"
 )
 
-// An IndexStore has the rows of an entity.Index.
+// An IndexStore stores the rows of an entity.Index.
 type IndexStore interface {
 	// Commit and Snapshot are as in Storage.
 	Commit(group []entity.Write) error
@@ -25,54 +25,56 @@ type IndexStore interface {
 	Discard() error
 }
 
-// An indexer is the consumer that keeps the index. Other consumers get one event at a time, and the node's store says
-// how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and jobs: so
-// whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
+// An indexer is the consumer that maintains the search index. Unlike other consumers, it reads the journal
+// in pages and stores its progress in the index, atomically with its rows and jobs. The index is therefore
+// consistent after a crash, and each node of a cluster can have its own.
 type indexer struct {
 	replica *Replica
 	*entity.Consumer
 
-	progress atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
-	current  atomic.Int64                    // up to when it has all events, by Clock.Elapsed
-	hasJobs  atomic.Bool                     // it has jobs
-	building atomic.Bool                     // some of them are whole logs
-	wake     chan struct{}                   // ends the rest of Host.index
+	progress atomic.Pointer[entity.Progress] // as stored in the index; Read is set during a build
+	current  atomic.Int64                    // Clock.Elapsed up to which all events are indexed
+	hasJobs  atomic.Bool
+	building atomic.Bool   // some jobs are backfills of whole logs
+	wake     chan struct{} // interrupts the sleep in Reader.index
 	spent    prometheus.Counter
 	rebuilds *prometheus.CounterVec
 
-	mu   sync.Mutex // guards what is below, and writing to the index
-	jobs indexQueue // what it has read, and not yet taken in
+	mu   sync.Mutex // guards the fields below, and writing to the index
+	jobs indexQueue // updates that were read but not yet applied
 }
 
 const (
-	// indexInterval is the time between two pages. 1 s: each costs an fsync, and searches read the latest messages in the log.
+	// indexInterval is the delay between pages once the index is current. Each page costs an fsync, and
+	// searches read newer messages directly from the log.
 	indexInterval = time.Second
-	// indexIdleFactor is how many times as long as it has worked the indexer rests. 3: it takes a quarter of a core at most.
+	// indexIdleFactor is the indexer's ratio of sleep to work. It limits indexing to a quarter of a core.
 	indexIdleFactor = 3
-	// A page has about so many events of the journal, and, while the index is built, so many logs.
+	// Approximate limits per page: journal events and, during a build, whole logs.
 	maxIndexedEvents = 64 << 10
 	maxIndexedLogs   = 256
-	// indexBatchTime is about how long it works for one commit. 100 ms: some 25,000 messages.
+	// indexBatchTime is the target work time per index commit, enough for about 25,000 messages.
 	indexBatchTime = 100 * time.Millisecond
 )
 
-// Why an index is built anew. They are the values of a metric's label.
+// Reasons for rebuilding the index, used as metric label values.
 const (
-	indexMissing = "missing" // there is none, or it is that of another store or version
-	indexStale   = "stale"   // the journal does not begin where it ends
+	indexMissing = "missing" // no index exists for this store and version
+	indexStale   = "stale"   // the journal does not continue from the index's position
 	indexDamaged = "damaged"
 	indexAsked   = "asked"
-	indexFlooded = "flooded" // a purge is due, and it has too many jobs to find the deletions
+	indexFlooded = "flooded" // a purge is due, but the backlog is too large to find the deletions
 )
 
-// openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
+// openIndex resumes the existing index, or starts a rebuild. revision and last describe the store's last
+// commit.
 func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	if r.Index == nil || r.indexConsumer == nil {
 		return nil
 	}
 	ix := &indexer{replica: r, Consumer: r.indexConsumer, wake: make(chan struct{}, 1)}
-	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time in which the search index was being written."})
-	ix.rebuilds = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "How often the search index was begun anew."}, []string{"because"})
+	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time spent updating the search index."})
+	ix.rebuilds = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "Search index builds started."}, []string{"because"})
 	ix.current.Store(int64(r.Clock.Elapsed()))
 	r.indexer = ix
 	view := r.Index.Snapshot()
@@ -97,7 +99,8 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	return nil
 }
 
-// journalStart returns the commit after which the journal has everything, if the store knows the consumer.
+// journalStart returns the commit after which the journal is complete for the indexer, or false if the
+// store has no record of it.
 func (r *Replica) journalStart(last entity.CommitMeta) (commit uint64, known bool) {
 	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Consumer == r.indexConsumer.Name })
 	if i < 0 {
@@ -118,27 +121,28 @@ func (ix *indexer) progressKey() []byte {
 	return ix.Index.ProgressKey(ix.replica.Storage.Incarnation())
 }
 
-// restart throws the index away. The new one has what the logs have, and follows the journal after a durable commit.
+// restart discards the index. The new index is backfilled from the logs, and follows the journal after
+// commit, which must be durable.
 func (ix *indexer) restart(because string, commit uint64) error {
 	ix.rebuilds.WithLabelValues(because).Inc()
 	if commit > 0 {
-		ix.replica.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
+		ix.replica.Log.Info("building the search index; searches find only recent messages until it is done", "because", because)
 	}
 	ix.jobs = indexQueue{}
 	ix.progress.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
 	if err := ix.replica.Index.Discard(); err != nil {
-		return fmt.Errorf("throw the search index away: %w", err)
+		return fmt.Errorf("discard the search index: %w", err)
 	}
 	return nil
 }
 
-// An IndexStatus says how far the index has come.
+// An IndexStatus describes the indexer's progress.
 type IndexStatus struct {
-	Built  float64       // about which share of all logs it has, from 0 to 1
-	Behind time.Duration // for how long it has not caught up with new events; 0: it has all
+	Built  float64       // estimated fraction of logs indexed, from 0 to 1
+	Behind time.Duration // lag behind new events; 0 if caught up
 }
 
-// IndexStatus returns how far the index has come, and false if the node has none.
+// IndexStatus returns the indexer's progress, or false if the node has no index.
 func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
 	if r.indexer == nil {
 		return s, false
@@ -155,7 +159,7 @@ func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
 	return s, true
 }
 
-// RebuildIndex throws the index away, and begins to build it anew. The node must have one.
+// RebuildIndex discards the index and starts a rebuild. The node must have an index.
 func (r *Replica) RebuildIndex() error {
 	ix := r.indexer
 	ix.mu.Lock()
@@ -165,17 +169,17 @@ func (r *Replica) RebuildIndex() error {
 	}
 	select {
 	case ix.wake <- struct{}{}:
-	default: // It has been told.
+	default: // A wakeup is already pending.
 	}
 	return ix.restart(indexAsked, r.published.Load())
 }
 
-// IndexSome does the next piece of work for the index, and reports whether more is waiting.
+// IndexSome runs one batch of indexing, and reports whether more work remains.
 func (r *Replica) IndexSome() (more bool) { return r.indexer.commit(r.indexer.runJobs) }
 
-// cleanIndex makes sure that the index has no words that were deleted up to a commit, however far it is behind: it drops
-// the rows of the logs whose changes are still waiting, and enters those logs again later. It reports whether it has read
-// the journal up to the commit. If not, it must be called again. An index that can read no further is built anew.
+// cleanIndex removes text deleted up to commit from a lagging index. It drops the rows of every log with
+// pending changes, and reindexes those logs later. It returns false if it has not yet read the journal up
+// to commit, and must then be called again. If the job queue is full, it rebuilds the index.
 func (r *Replica) cleanIndex(commit uint64) bool {
 	ix := r.indexer
 	ix.commit(func() []entity.Write { return ix.jobs.dropChanged(commit) })
@@ -189,7 +193,7 @@ func (r *Replica) cleanIndex(commit uint64) bool {
 	return r.indexClean(commit)
 }
 
-// indexClean reports whether the index has taken in all changes up to a commit.
+// indexClean reports whether the index has applied all changes up to commit.
 func (r *Replica) indexClean(commit uint64) bool {
 	ix := r.indexer
 	ix.mu.Lock()
@@ -197,13 +201,14 @@ func (r *Replica) indexClean(commit uint64) bool {
 	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit)
 }
 
-// commit reads what is new, and stores it with the writes of some work. It reports whether more is waiting.
+// commit reads new journal entries, runs work, and stores the results. It reports whether more work
+// remains.
 func (ix *indexer) commit(work func() []entity.Write) (more bool) {
 	c := ix.replica
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if c.Storage.Low() {
-		return false // What is left of the disk is for the store.
+		return false // Save the remaining disk space for the main store.
 	}
 	began := c.Clock.Elapsed()
 	whole, err := ix.advance(work)
@@ -221,7 +226,8 @@ func (ix *indexer) commit(work func() []entity.Write) (more bool) {
 	return !whole || ix.hasJobs.Load() || ix.progress.Load().Read != nil
 }
 
-// advance is commit without the figures. whole means that it has read the journal to its end.
+// advance implements commit, apart from the metrics. whole reports whether it reached the end of the
+// journal.
 func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	c := ix.replica
 	if c.Index.Damaged() {
@@ -229,7 +235,7 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	}
 	come := ix.progress.Load()
 	until := come.CloneVT()
-	if whole, err = ix.readPage(until); err != nil { // The logs have all that the journal has lost.
+	if whole, err = ix.readPage(until); err != nil { // Rebuild from the logs, which still contain the events.
 		if err != errJournalDropped {
 			c.recordReadFault(entity.Ref{}, err)
 		}
@@ -246,16 +252,18 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	if err := c.Index.Commit(writes); err != nil {
 		return false, fmt.Errorf("write the search index: %w", err)
 	}
-	ix.building.Store(come.Read != nil || ix.building.Load()) // Until commit knows better.
+	ix.building.Store(come.Read != nil || ix.building.Load()) // Provisional; commit sets the final value.
 	ix.hasJobs.Store(len(ix.jobs.all) > 0)
 	ix.progress.Store(until)
 	return whole, nil
 }
 
-// errJournalDropped is for a node that was away from its cluster for so long that the journal was not kept for it.
-var errJournalDropped = errors.New("the journal begins after the place of the index")
+// errJournalDropped means that a node was offline for so long that its cluster trimmed journal entries
+// that the node had not indexed.
+var errJournalDropped = errors.New("journal was trimmed past the index position")
 
-// readPage finds the next jobs, and moves until past them. That is quick, so it does not wait for those that it has.
+// readPage queues the next jobs, and advances until past them. Reading is cheap, so it does not wait for
+// earlier jobs to finish.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	c := ix.replica
 	if len(ix.jobs.all) >= c.MaxIndexJobs {
@@ -263,7 +271,7 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	}
 	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
 	defer c.closeView(view)
-	_, last, _ := entity.ReadRevision(view) // Whoever needs that row reports its damage.
+	_, last, _ := entity.ReadRevision(view) // Other readers of this row report corruption.
 	if kept, _ := c.journalStart(last); kept > until.Commit {
 		return false, errJournalDropped
 	}
@@ -286,11 +294,11 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	return events < maxIndexedEvents, err
 }
 
-// readLogs makes jobs of the next logs, while the index is being built.
+// readLogs queues backfill jobs for the next logs during a build.
 func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
-		if ix.replica.recordReadFault(ref, err); err != nil { // `kith verify` says what is lost.
+		if ix.replica.recordReadFault(ref, err); err != nil { // Skip the shard; `kith verify` reports the damage.
 			next = entity.SkipShard(until.Read)
 		} else if next != nil && ref.Kind == ix.Index.On {
 			job := ix.jobs.jobFor(ref, now)
@@ -300,13 +308,13 @@ func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time
 	}
 }
 
-// runJobs returns the writes of the jobs whose turn it is.
+// runJobs runs queued jobs for about indexBatchTime, and returns their writes.
 func (ix *indexer) runJobs() (all []entity.Write) {
 	c := ix.replica
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
 	defer c.closeView(view)
 	defer c.closeView(index)
-	var unfinished []*indexJob // They need their own writes to go on.
+	var unfinished []*indexJob // These cannot continue until their writes are committed.
 	for began, now := c.Clock.Elapsed(), time.Duration(0); now < indexBatchTime; {
 		line, job := ix.jobs.next()
 		if job == nil {
@@ -318,7 +326,7 @@ func (ix *indexer) runJobs() (all []entity.Write) {
 		} else {
 			var fault error
 			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, job.ref, &job.delta)
-			c.recordReadFault(job.ref, fault) // One damaged log must not stop the index of all others.
+			c.recordReadFault(job.ref, fault) // One corrupt log must not stop indexing.
 		}
 		if all, job.done = append(all, writes...), !more; more {
 			unfinished = append(unfinished, job)
@@ -340,6 +348,6 @@ func (ix *indexer) register(r prometheus.Registerer) {
 		})
 	}
 	r.MustRegister(ix.spent, ix.rebuilds,
-		gauge("kith_index_lag_seconds", "For how long the search index has not caught up with new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
-		gauge("kith_index_built_ratio", "About which share of all conversations the search index has; below 1 while it is being built.", func(s IndexStatus) float64 { return s.Built }))
+		gauge("kith_index_lag_seconds", "How far the search index lags behind new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
+		gauge("kith_index_built_ratio", "Estimated fraction of conversations in the search index. Less than 1 during a build.", func(s IndexStatus) float64 { return s.Built }))
 }

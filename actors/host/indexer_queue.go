@@ -12,10 +12,10 @@ import (
 type indexJob struct {
 	ref      entity.Ref
 	delta    entity.IndexDelta
-	since    time.Duration // when it was found, by Clock.Elapsed
-	changed  uint64        // no change in the delta is from an earlier commit
-	backfill bool          // it was found because the index is being built
-	stored   bool          // the index has a row with its delta
+	since    time.Duration // Clock.Elapsed when the job was queued
+	changed  uint64        // lower bound on the commits of the delta's changes
+	backfill bool          // queued by an index build
+	stored   bool          // the delta is persisted in the index
 	done     bool
 }
 
@@ -24,8 +24,8 @@ type indexJob struct {
 // its share. The zero value is empty.
 type indexQueue struct {
 	all     map[entity.Ref]*indexJob
-	lanes   []*indexLane       // those that are not empty, or were not before the last turn
-	touched map[*indexJob]bool // since the last call of rows
+	lanes   []*indexLane       // empty lanes are removed after each batch
+	touched map[*indexJob]bool // jobs modified since the last call to rows
 }
 
 type indexLane struct {
@@ -35,10 +35,11 @@ type indexLane struct {
 	fifo[*indexJob]
 }
 
-// maxChanges is the number of waiting changes from which a log is entered anew instead. 16,384: a row of 48 KiB.
+// maxChanges is the number of pending changes above which a log is reindexed from scratch. It limits a
+// delta row to about 48 KiB.
 const maxChanges = 16 << 10
 
-// jobFor returns the job of an entity, whose delta the caller will change.
+// jobFor returns an entity's job, creating it if needed, and marks it as modified.
 func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
 	if q.all == nil {
 		q.all, q.touched = map[entity.Ref]*indexJob{}, map[*indexJob]bool{}
@@ -53,7 +54,7 @@ func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
 	return job
 }
 
-// queue puts a job at the end of a lane. A new lane begins with the time of the one that has used least.
+// queue appends a job to its lane. A new lane starts with the lowest spent time of the existing lanes.
 func (q *indexQueue) queue(job *indexJob, long bool) {
 	var least time.Duration
 	for i, l := range q.lanes {
@@ -70,7 +71,7 @@ func (q *indexQueue) queue(job *indexJob, long bool) {
 	q.lanes = append(q.lanes, l)
 }
 
-// next takes the job whose turn it is out of its lane, or returns nil. The caller sets done, or queues it again.
+// next dequeues the next job, or returns nil. The caller must mark it done or requeue it.
 func (q *indexQueue) next() (first *indexLane, job *indexJob) {
 	for _, l := range q.lanes {
 		if l.len() > 0 && (first == nil || l.spent <= first.spent) {
@@ -85,7 +86,7 @@ func (q *indexQueue) next() (first *indexLane, job *indexJob) {
 	return first, job
 }
 
-// rows adds the writes that keep the jobs in the index, and forgets those that are done.
+// rows appends the writes that persist modified jobs, and removes finished jobs.
 func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 	for job := range q.touched {
 		switch {
@@ -102,7 +103,7 @@ func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 	return writes
 }
 
-// status returns when the oldest job was found, at the latest now, and whether the index is being built with some.
+// status returns when the oldest job was queued (now if there is none), and whether any job is a backfill.
 func (q *indexQueue) status(now time.Duration) (oldest time.Duration, builds bool) {
 	for _, job := range q.all {
 		now, builds = min(now, job.since), builds || job.backfill
@@ -110,7 +111,7 @@ func (q *indexQueue) status(now time.Duration) (oldest time.Duration, builds boo
 	return now, builds
 }
 
-// changed reports whether a change up to a commit may still be waiting.
+// changed reports whether a change from commit or earlier may still be pending.
 func (q *indexQueue) changed(commit uint64) bool {
 	for _, job := range q.all {
 		if job.changedBy(commit) {
@@ -120,7 +121,7 @@ func (q *indexQueue) changed(commit uint64) bool {
 	return false
 }
 
-// dropChanged returns the writes that delete the rows of all entities for which changed is true.
+// dropChanged returns the writes that unindex every entity with a pending change from commit or earlier.
 func (q *indexQueue) dropChanged(commit uint64) (writes []entity.Write) {
 	for _, job := range q.all {
 		if job.changedBy(commit) {
@@ -134,7 +135,7 @@ func (job *indexJob) changedBy(commit uint64) bool {
 	return len(job.delta.Changes) > 0 && job.changed <= commit
 }
 
-// drop returns the write that deletes the entity's rows. From then on the job is to enter its whole log.
+// drop returns the write that unindexes the entity, and converts the job to a full reindex.
 func (job *indexJob) drop() entity.Write {
 	job.delta = entity.IndexDelta{Last: math.MaxUint64}
 	return entity.Unindex(job.ref)

@@ -20,20 +20,20 @@ import (
 var (
 	accountWriteBytes = policy.NewInt("account_daily_write_bytes", 16<<20, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About: "limits the bytes that one account's commands write to the store in a day (UTC); 0: no limit of its own. " +
-			"An account never gets more than a quarter of its tenant's budget. 16 MiB: about 100,000 short messages."})
+		About: "limits the bytes that one account's commands write to the store per day (UTC). Zero disables this limit. " +
+			"An account never gets more than a quarter of its tenant's budget. 16 MiB is about 100,000 short messages."})
 	tenantWriteBytes = policy.NewInt("tenant_daily_write_bytes", 1<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
-		About: "limits the bytes that all accounts and server keys write to the store in a day (UTC); 0: no limit. " +
-			"The last quarter is reserved for accounts that have written little. 1 GiB: several million short messages."})
+		About: "limits the bytes that all accounts and server keys write to the store per day (UTC). Zero means no limit. " +
+			"The last quarter is reserved for accounts that have written little. 1 GiB is several million short messages."})
 	accountUploadBytes = policy.NewInt("account_daily_upload_bytes", 1<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"chatters": 4 << 30, "dev": 0, "bench": 0},
-		About: "limits the uploads that one account begins in a day (UTC); 0: no limit of its own. " +
-			"An account never gets more than a quarter of its tenant's budget. Keep it above max_file_bytes. 1 GiB: some hundred photos."})
+		About: "limits the total size of the uploads that one account starts per day (UTC). Zero disables this limit. " +
+			"An account never gets more than a quarter of its tenant's budget. Keep the limit above max_file_bytes. 1 GiB is a few hundred photos."})
 	tenantUploadBytes = policy.NewInt("tenant_daily_upload_bytes", 32<<30, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 50,
 		Profiles: map[string]int{"chatters": 128 << 30, "dev": 0, "bench": 0},
-		About: "limits the uploads that all accounts begin in a day (UTC); 0: no limit. " +
-			"The last quarter is reserved for accounts that have uploaded little. 32 GiB: the budgets of 32 accounts."})
+		About: "limits the total size of the uploads that all accounts start per day (UTC). Zero means no limit. " +
+			"The last quarter is reserved for accounts that have uploaded little. 32 GiB covers the default budgets of 32 accounts."})
 )
 
 const (
@@ -78,7 +78,7 @@ var resources = [resourceCount]struct {
 type BudgetUsage struct {
 	Resource                  string // "writes" or "uploads"
 	Bytes                     int64
-	TenantLimit, AccountLimit int64          // 0: no limit
+	TenantLimit, AccountLimit int64          // 0 means no limit
 	Top                       []AccountUsage // the largest first
 }
 
@@ -118,7 +118,7 @@ type dailyBudget struct {
 	day      int64      // since the Unix epoch
 	total    [resourceCount]int64
 	accounts map[uint64]accountCounters // by user number
-	refused  [resourceCount]int64       // commands since the server started
+	refused  [resourceCount]int64       // commands rejected since startup
 }
 
 type accountCounters struct {
@@ -147,7 +147,7 @@ func graceKeyOf(c *entity.Call) graceKey {
 // a user's name, such as queuing a notification, is free because other users cause it.
 func isBudgeted(c *entity.Call) bool { return c.Caller.Number != 0 && c.Caller.Device != "" }
 
-// allowance returns what a command may store. Internal methods are never refused, because they
+// allowance returns what a command may store. Internal methods are never rejected, because they
 // continue accepted work or sign users in.
 func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowance) {
 	if !isBudgeted(c) || c.Method.Internal {
@@ -212,7 +212,7 @@ func (b *dailyBudget) lock(now time.Time) {
 }
 
 // remaining returns the bytes that the caller may still store, which may be negative, and the error
-// of the budget that limits them. The error is nil if there is no limit. b.mu is held.
+// of the budget that limits them. The error is nil if there is no limit. b.mu must be held.
 func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (left int64, err *entity.Error) {
 	account, tenant := b.limits(r)
 	left = math.MaxInt64
@@ -237,7 +237,7 @@ func (b *dailyBudget) limits(r resource) (account, tenant int64) {
 }
 
 // evictSmallAccounts drops the counters of accounts that have used at most four times the average of
-// each resource. These are at least half of all accounts. b.mu is held.
+// each resource. These are at least half of all accounts. b.mu must be held.
 func (b *dailyBudget) evictSmallAccounts() {
 	var writes, uploads int64
 	for _, a := range b.accounts {
@@ -267,6 +267,6 @@ func (b *dailyBudget) register(to prometheus.Registerer, tenant string, now func
 			prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_budget_limit_bytes", ConstLabels: labels,
 				Help: "A tenant's daily budget; 0 means no limit."}, read(&limit)),
 			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "kith_budget_refused_total", ConstLabels: labels,
-				Help: "Commands refused by the daily budget of an account or a tenant."}, read(&b.refused[r])))
+				Help: "Commands rejected by the daily budget of an account or a tenant."}, read(&b.refused[r])))
 	}
 }

@@ -9,42 +9,42 @@ import (
 	"kith/actors/entity"
 )
 
-// throttle limits how often a caller can use methods with a pace, like Typing.Type. It is not
-// durable: after a restart everybody may call at once.
+// throttle enforces the minimum interval (Method.Pace) of methods such as Typing.Type. Its state is in
+// memory, so a restart resets it.
 type throttle struct {
-	mu       sync.Mutex // guards what is below
+	mu       sync.Mutex // guards the fields below
 	since    time.Duration
-	current  map[throttleKey]time.Duration // the last accepted calls, since then
-	previous map[throttleKey]time.Duration // those of the period before
+	current  map[throttleKey]time.Duration // time of each key's last accepted call in this period
+	previous map[throttleKey]time.Duration // the same for the previous period
 }
 
 type throttleKey struct {
 	method *entity.Method
 	to     entity.Ref
 	caller uint64
-	ends   bool // calls that end a state are counted apart from those that begin one
+	ends   bool // calls that end a state are tracked separately
 }
 
 const (
-	// maxThrottleKeys bounds the calls of one period; about 8 MB. After that many callers a new
-	// period begins, so some are accepted too early.
+	// maxThrottleKeys limits a period's map to about 8 MB. A full map starts a new period, which can let
+	// some calls through early.
 	maxThrottleKeys = 64 << 10
-	// throttlePeriod is the length of a period. No pace may be longer.
+	// throttlePeriod is how often the throttle rotates its maps. No method's pace may exceed it.
 	throttlePeriod = 10 * time.Second
 )
 
-// checkPaces refuses methods whose pace is longer than a period.
+// checkPaces returns an error if a method's pace exceeds throttlePeriod.
 func checkPaces(r *entity.Registry) error {
 	for _, m := range r.Methods() {
 		if m.Pace > throttlePeriod {
-			return fmt.Errorf("%s: a pace is at most %v", m.Name, throttlePeriod)
+			return fmt.Errorf("%s: pace must be at most %v", m.Name, throttlePeriod)
 		}
 	}
 	return nil
 }
 
-// take reports whether a call is accepted at a time by Clock.Elapsed. One that ends a state
-// is accepted once after each call that began one, however soon it comes.
+// take reports whether to accept a call at now, in Clock.Elapsed time. After a call that starts a state,
+// one call that ends it is always accepted.
 func (p *throttle) take(c *entity.Call, now time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +68,7 @@ func (p *throttle) take(c *entity.Call, now time.Duration) bool {
 	return true
 }
 
-// refund forgets a call that was refused. Otherwise the corrected call would be answered and dropped.
+// refund undoes take for a failed call. Otherwise, a corrected retry would be silently dropped.
 func (p *throttle) refund(c *entity.Call) {
 	if c.Method.Pace == 0 {
 		return
@@ -87,11 +87,12 @@ func throttleKeyOf(c *entity.Call) throttleKey {
 // available again. A restart resets it.
 type quotaState map[uint64]time.Duration
 
-// maxQuotaKeys is the number of keys from which those are dropped that owe nothing. Only uses that were granted add keys, so
-// few of them are left then.
+// maxQuotaKeys is the size at which fully replenished keys are pruned from a quotaState. Only accepted
+// calls add keys, so few remain after pruning.
 const maxQuotaKeys = 4096
 
-// spend refuses an outcome unless all its quotas have room. A refusal uses up none of them.
+// spend charges an outcome's quotas. If any is exhausted, it charges none and turns the outcome into an
+// error.
 func (a *Activation) spend(out *entity.Outcome) {
 	now := a.core.Clock.Elapsed()
 	for _, q := range out.Quotas {

@@ -10,41 +10,43 @@ import (
 	"kith/actors/policy"
 )
 
-// Features bound their work in rows, and may be wrong about what a row costs. A transport charges a request only when it
-// is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
+// This file charges the duration of each slow Step to its caller as soon as the Step ends. The other
+// limits are not enough: features limit rows rather than time, and the gateway charges a request only on
+// completion and cannot see its tells.
 
 var effortPerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},
-	About:    "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
+	About:    "limits the processing time of one user's slow commands per minute. Half of it can be used in a burst. Background work caused by the user has a separate budget of the same size. 6 seconds is a tenth of a core."})
 
 const (
-	// slowStep is from when a Step counts. That of a message takes a thousandth of it.
+	// slowStep is the duration above which a Step is charged. Sending a message takes about a thousandth
+	// of it.
 	slowStep = 10 * time.Millisecond
-	// maxCharge is the most that one Step counts: the machine may have stalled.
+	// maxCharge caps the charge for one Step, in case the machine stalled.
 	maxCharge = time.Second
-	// maxPenalty is the longest time that somebody waits.
+	// maxPenalty caps how long a caller can be blocked.
 	maxPenalty = 5 * time.Minute
-	// budgetBurst is the time whose share can be used at once.
+	// budgetBurst sets the burst size: a caller can spend this period's budget at once.
 	budgetBurst = 30 * time.Second
 )
 
 // timeBudgets tracks the time that each caller's slow Steps have used. Every entry costs a slow
 // Step, which bounds their number.
 type timeBudgets struct {
-	allClearAt atomic.Int64 // from when nobody has to wait, by Clock.Elapsed
+	allClearAt atomic.Int64 // Clock.Elapsed after which no caller is over budget
 
 	mu      sync.Mutex
-	clearAt map[budgetKey]time.Duration // from when nothing of it counts
+	clearAt map[budgetKey]time.Duration // when each budget is fully replenished
 }
 
 // budgetKey identifies the budget of a caller's commands, or of their tells.
 type budgetKey struct {
 	caller entity.Ref
 	tells  bool
-	in     entity.Ref // It only marks an entity whose tells were slow; zero: it is the sum.
+	in     entity.Ref // marks an entity where tells were slow; zero for the caller's total
 }
 
-// charge notes a slow Step, or slow answers to its questions. Those of timers and of server keys are nobody's.
+// charge bills a slow Step or slow asks to the job's caller. Timers and server keys are not charged.
 func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) {
 	call := j.call
 	if j.IsTell() {
@@ -67,8 +69,9 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 	e.allClearAt.Store(max(e.allClearAt.Load(), int64(e.clearAt[key]-budgetBurst)))
 }
 
-// exhausted reports whether the caller has used up the time of their commands, and that of their tells. Others can make
-// those slow, so they hold the caller back only where they ran. What protects one's own account, such as a block, always passes.
+// exhausted reports whether the caller is over budget for commands (own) and for tells (told). Other users
+// can make a caller's tells slow, so the tell budget applies only on the entities involved. Calls that
+// protect the caller's account, such as blocking a user, are exempt.
 func (e *timeBudgets) exhausted(c *entity.Call, now time.Duration) (own, told bool) {
 	if int64(now) >= e.allClearAt.Load() || c.Method.Urgent || c.Method.Internal || c.Caller.Key() != "" || c.Method.Frees && c.To == c.Caller.Ref() {
 		return false, false

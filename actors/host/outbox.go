@@ -13,9 +13,9 @@ import (
 	"kith/actors/policy"
 )
 
-// TaskGiveUp is exported for the code that performs tasks.
+// TaskGiveUp is how long a consumer's event is retried before it becomes a dead letter.
 var TaskGiveUp = policy.NewDuration("task_retry_window", 72*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
-	About: "is how long a task outside of the server, such as a webhook, is retried before it becomes a dead letter. 72 h: a weekend without an administrator."})
+	About: "is how long an external delivery, such as a webhook, is retried before it becomes a dead letter. The default covers an unattended weekend."})
 
 // An outbox delivers tells once their rows are durable. For each pair of entities it
 // delivers them in order and one at a time, so that the receiver only has to remember the
@@ -24,12 +24,12 @@ type outbox struct {
 	core *Core
 
 	replaying atomic.Int64 // replayed dead letters that are still in the outbox
-	overLimit atomic.Int64 // callers who owe too much
+	overLimit atomic.Int64 // number of callers whose backlog exceeds the limit
 
-	mu      sync.Mutex // guards what is below
+	mu      sync.Mutex // guards the fields below
 	pairs   map[pair]*pairQueue
-	to      map[entity.Ref]int // by receiver: how many entities have tells for it
-	blocked map[entity.Ref]int // of these, those whose first tell has a method that this server does not know
+	to      map[entity.Ref]int // by receiver: number of senders with pending tells
+	blocked map[entity.Ref]int // by receiver: number of senders blocked on an unknown method
 
 	spilled  map[entity.Ref]int          // by sender: the pairs with more tells than are in memory
 	callers  map[entity.Ref]*callerTells // by caller
@@ -39,39 +39,39 @@ type outbox struct {
 
 type pair struct{ from, to entity.Ref }
 
-// A pairQueue has the undelivered tells from one entity to another. The first one is being
-// delivered, or waits for its next attempt.
+// A pairQueue holds the undelivered tells from one entity to another. The head of the queue is in flight
+// or awaiting a retry.
 type pairQueue struct {
 	tells   []*entity.Tell // the first maxQueued, and all replayed dead letters; never empty
-	fresh   int            // how many of these are not replayed
-	last    *entity.Tell   // the last of these that is not replayed
-	more    bool           // there are more in the store, after last
-	panics  int            // how often the first one has panicked
-	waits   int            // how often the first one has waited
-	waiting bool           // the first one is waiting now
+	fresh   int            // number of tells that are not replays
+	last    *entity.Tell   // newest tell that is not a replay
+	more    bool           // more tells follow last in the store
+	panics  int            // number of times the head has panicked
+	waits   int            // number of retries scheduled for the head
+	waiting bool           // the head is in backoff
 
-	callers []entity.Ref // whose tells have waited in it, at most maxCallers
-	runsIn  *callerTells // where the first one counts while it runs
-	held    bool         // it waits for a turn of one of the callers
+	callers []entity.Ref // callers with tells in this queue, at most maxCallers
+	runsIn  *callerTells // the caller whose slot the running head occupies
+	held    bool         // the head is waiting for a free slot
 }
 
 const (
-	// maxTries is how often a tell is delivered that panics, or whose receiver has damaged
-	// rows, before it becomes a dead letter.
+	// maxTries is the number of attempts before a tell that panics or hits corrupt rows becomes a dead
+	// letter.
 	maxTries = 5
-	// retryAfter is the delay before the second attempt. Each further delay is twice as
-	// long, up to maxRetryAfter.
+	// retryAfter is the initial backoff. It doubles with each attempt, up to maxRetryAfter.
 	retryAfter    = 100 * time.Millisecond
 	maxRetryAfter = 10 * time.Second
-	// maxTaskRetryAfter is the same for tasks: another server may be down for hours.
+	// maxTaskRetryAfter is the maximum backoff for consumers, since an external server may be down for
+	// hours.
 	maxTaskRetryAfter = 5 * time.Minute
 	// jitterSteps is the number of different delays for tasks, so that not all entities retry
 	// at the same time.
 	jitterSteps = 16
 )
 
-// maxQueued bounds the tells of a pair that are in memory, except replayed dead letters.
-// The others stay in the store: there may be many if another server is down for hours.
+// maxQueued limits a pair's tells in memory, not counting replays. The rest stay in the store, since many
+// can accumulate while an external server is down.
 const maxQueued = 32
 
 func pairOf(t *entity.Tell) pair { return pair{t.From, t.Call.To} }
@@ -114,7 +114,7 @@ func (o *outbox) add(t *entity.Tell) {
 	}
 }
 
-// pair returns the queue for a tell. o.mu is held.
+// pair returns the queue for a tell. o.mu must be held.
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
 		o.pairs, o.to, o.sent = map[pair]*pairQueue{}, map[entity.Ref]int{}, map[entity.Ref]int{}
@@ -129,8 +129,8 @@ func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	return q
 }
 
-// queue adds a tell that has just become durable. It returns false if the tell was read
-// from the store already, which is possible before it is released, or will be read later.
+// queue appends a durable tell. It returns false if refill has already loaded the tell, which can happen
+// before its release, or will load it later.
 func (q *pairQueue) queue(t *entity.Tell) bool {
 	switch {
 	case t.Replayed:
@@ -163,9 +163,8 @@ func (o *outbox) deliver(t *entity.Tell) {
 	}
 }
 
-// holdUnknown leaves a tell with an unknown method in the outbox, and all that follow it. A server
-// that knows the method delivers them when it starts. Dropping it would break a promise
-// that another version of the server has made.
+// holdUnknown leaves a tell with an unknown method in the outbox, blocking its pair until a version that
+// knows the method starts. Dropping it would break the exactly-once guarantee.
 func (o *outbox) holdUnknown(t *entity.Tell) {
 	o.mu.Lock()
 	if o.blocked == nil {
@@ -179,7 +178,7 @@ func (o *outbox) holdUnknown(t *entity.Tell) {
 // logUnknownMethod logs, once for each method, that a command with an unknown method is waiting.
 func (c *Core) logUnknownMethod(method string) {
 	if _, logged := c.unknown.LoadOrStore(method, true); !logged {
-		c.Log.Warn("a command is waiting because this server does not know its method; start a version that does", "method", method)
+		c.Log.Warn("command blocked on an unknown method; run a version that supports it", "method", method)
 	}
 }
 
@@ -197,16 +196,16 @@ func (c *Core) countUnknown() (n int) {
 	return n
 }
 
-// retryConsumer lets a consumer handle an event again.
+// retryConsumer redelivers an event to its consumer.
 func (o *outbox) retryConsumer(t *entity.Tell) {
-	if f := o.core.consumers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the consumer.
+	if f := o.core.consumers.byName[t.Method()]; f != nil { // Otherwise the event waits for a server with this consumer.
 		f.handle(entity.JournalEntry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.consumerDone(t, err, panicked) })
 	}
 }
 
-// consumerDone ends an attempt of a consumer. If it has failed and the event has waited for too long,
-// the event becomes a dead letter with the last error. One that is old because the server was down,
-// or because it is replayed, still gets an attempt.
+// consumerDone handles the result of a delivery to a consumer. A failed event older than TaskGiveUp
+// becomes a dead letter. Age is checked only after a failure, so an old event still gets one attempt after
+// downtime or a replay.
 func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	c := o.core
 	giveUp := TaskGiveUp.Of(c.policies[t.From.Tenant])
@@ -219,13 +218,13 @@ func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	case panicked:
 		o.panicked(t, err.Error())
 	case c.Now().Sub(t.At) > giveUp:
-		o.deadLetter(t, "it has failed for "+giveUp.String()+": "+err.Error())
+		o.deadLetter(t, "still failing after "+giveUp.String()+": "+err.Error())
 	default:
 		o.scheduleRetry(t)
 	}
 }
 
-// adopt takes over an event that a consumer is handling for the first time.
+// adopt queues an event whose first delivery is already in flight.
 func (o *outbox) adopt(t *entity.Tell) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -233,7 +232,7 @@ func (o *outbox) adopt(t *entity.Tell) {
 	o.core.metrics.tells.Inc()
 }
 
-// newest returns the number of the last tell of a pair that is in memory, and whether any is.
+// newest returns the number of a pair's last in-memory tell, and whether the pair has any tells.
 func (o *outbox) newest(of pair) (number uint64, any bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -244,15 +243,16 @@ func (o *outbox) newest(of pair) (number uint64, any bool) {
 	return q.last.Number, true
 }
 
-// pendingFor reports whether tells are on their way to an entity, and whether one of them waits for another version.
+// pendingFor reports whether an entity has undelivered incoming tells, and whether any is blocked on an
+// unknown method.
 func (o *outbox) pendingFor(to entity.Ref) (some, stuck bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.to[to] > 0, o.blocked[to] > 0
 }
 
-// holds reports whether a tell that was received may be delivered again. Such a tell is in memory, for it is the first of
-// its pair or a replayed one.
+// holds reports whether a received tell could still be redelivered. Checking memory is enough, because
+// such a tell is either the head of its pair or a replay.
 func (o *outbox) holds(t *entity.Tell) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -275,7 +275,7 @@ func (o *outbox) released(it *commitItem) {
 	case it.out.Panic != "", it.out.Fault != nil:
 		o.panicked(it.job.tell, it.out.Err.Msg)
 	case it.out.ExceededLimit != "":
-		o.deadLetter(it.job.tell, "it exceeds the limits of one step: "+it.out.ExceededLimit) // The next attempt would, too.
+		o.deadLetter(it.job.tell, "step limit exceeded: "+it.out.ExceededLimit) // A retry would fail the same way.
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
 		o.scheduleRetry(it.job.tell)
 	default:
@@ -289,7 +289,7 @@ func (o *outbox) panicked(t *entity.Tell, reason string) {
 	q := o.pairs[pairOf(t)]
 	if q == nil || q.tells[0].Number != t.Number || q.waiting {
 		o.mu.Unlock()
-		return // A copy that came late.
+		return // Late duplicate.
 	}
 	q.panics++
 	tries := q.panics
@@ -297,13 +297,13 @@ func (o *outbox) panicked(t *entity.Tell, reason string) {
 	switch {
 	case tries < maxTries:
 		o.scheduleRetry(t)
-	case tries == maxTries: // If there are more, it is being dead-lettered already.
+	case tries == maxTries: // Beyond maxTries, it is already being dead-lettered.
 		o.deadLetter(t, reason)
 	}
 }
 
-// scheduleRetry delivers a tell once more, after a delay. If several copies of it fail, it is
-// retried once; if it has left the outbox meanwhile, not at all.
+// scheduleRetry redelivers a tell after a backoff. It does nothing if a retry is already scheduled or the
+// tell has left the outbox.
 func (o *outbox) scheduleRetry(t *entity.Tell) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -314,7 +314,7 @@ func (o *outbox) scheduleRetry(t *entity.Tell) {
 	wait := min(retryAfter<<min(q.waits, 30), maxRetryAfter)
 	if t.Call.To.IsExternal() {
 		wait = min(retryAfter<<min(q.waits, 30), maxTaskRetryAfter)
-		wait += wait * time.Duration(t.From.ID%jitterSteps) / jitterSteps // So that not all are retried at the same time.
+		wait += wait * time.Duration(t.From.ID%jitterSteps) / jitterSteps // Add jitter.
 	}
 	q.waiting = true
 	q.waits++
@@ -322,7 +322,7 @@ func (o *outbox) scheduleRetry(t *entity.Tell) {
 	o.core.Scheduler.After(wait, func() { o.retry(q, t, waits) })
 }
 
-// retry ends a wait of a tell, unless that has ended already.
+// retry redelivers a tell, unless the backoff identified by waits has already ended.
 func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
 	o.mu.Lock()
 	due := o.pairs[pairOf(t)] == q && q.tells[0].Number == t.Number && q.waiting && q.waits == waits
@@ -337,19 +337,18 @@ func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
 
 func (o *outbox) deadLetter(t *entity.Tell, reason string) {
 	o.core.metrics.parked.Inc()
-	o.core.Log.Error("something could not be delivered, and is a dead letter now", "for", t.Method(), "reason", reason)
+	o.core.Log.Error("delivery failed; stored as a dead letter", "for", t.Method(), "reason", reason)
 	o.remove(t, t.DeadLetter(reason, o.core.Now()))
 }
 
-// remove removes a tell from the outbox. No Step reads its row, so the write needs no job of
-// the entity.
+// remove deletes a tell from the outbox. No Step reads outbox rows, so the write can bypass the entity.
 func (o *outbox) remove(t *entity.Tell, writes []entity.Write) {
 	o.mu.Lock()
 	q := o.pairs[pairOf(t)]
 	current := q != nil && q.tells[0].Number == t.Number
 	o.mu.Unlock()
 	if !current {
-		return // A copy that came late: the tell has left already.
+		return // Late duplicate of a removed tell.
 	}
 	o.core.enqueueWrites(t.From.Shard(), commitItem{removedTell: t, out: entity.Outcome{Writes: writes}})
 }
@@ -370,10 +369,10 @@ func (c *Core) push(shardOf uint16, it commitItem) {
 	c.wake(shardOf)
 }
 
-// next delivers the next tell of a pair after one has durably left the outbox. If there is
-// none, the receiver is told to forget the number of the last one.
+// next delivers a pair's next tell after the previous one is durably removed. If there is none, it clears
+// the receiver's inbox row.
 func (o *outbox) next(gone *entity.Tell) {
-	o.finishTurn(gone) // A copy of it may have been running.
+	o.finishTurn(gone) // A duplicate may have been running.
 	o.mu.Lock()
 	q := o.pairs[pairOf(gone)]
 	if q == nil || q.tells[0].Number != gone.Number {
@@ -414,8 +413,8 @@ func (o *outbox) next(gone *entity.Tell) {
 	}
 }
 
-// refill reads the next tells of a pair from the store when those in memory have left.
-// Replayed dead letters are skipped: they are queued when they are released. o.mu is held.
+// refill loads a pair's next tells from the store. It skips replays, which are queued on release. o.mu
+// must be held.
 func (o *outbox) refill(q *pairQueue) {
 	view := o.core.Storage.Snapshot()
 	defer o.core.closeView(view)
@@ -439,8 +438,8 @@ func (c *Core) PendingTells() int {
 	return n
 }
 
-// Settled reports whether nothing is in progress: every call is released, and every tell within this
-// server is delivered, except those that wait for another version.
+// Settled reports whether all calls are released and all tells between entities are delivered, except
+// tells blocked on an unknown method.
 func (c *Core) Settled() bool {
 	if !c.Idle() {
 		return false
@@ -460,7 +459,7 @@ func (c *Core) Settled() bool {
 // run at a time: a second one could still see dead letters that the first has delivered.
 func (c *Core) ReplayDeadLetters() (int, error) {
 	if !c.outbox.replaying.CompareAndSwap(0, 1) {
-		return 0, errors.New("another replay of dead letters is not finished")
+		return 0, errors.New("a dead letter replay is already in progress")
 	}
 	defer c.outbox.replaying.Add(-1)
 	view := c.Storage.Snapshot()

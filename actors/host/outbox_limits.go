@@ -7,24 +7,25 @@ import (
 	"kith/actors/entity"
 )
 
-// One call can cause any number of tells, and no rate limit applies to them. So only some of one
-// caller's run at a time, and the calls of others do not wait behind all the rest. The tells of a pair go one at a time, so the
-// first one runs in the turn of anybody who waits behind it.
+// One call can cause any number of tells, and rate limits do not apply to them. To keep one caller from
+// starving the rest, each caller has a fixed number of slots for running tells. A pair's tells run in
+// order, so its first tell may borrow a slot from any caller queued behind it.
 
 // callerTells counts one caller's running tells, and lists the pairs that wait for a free slot.
 type callerTells struct {
 	caller  entity.Ref
 	running int
-	waiting []*pairQueue // the oldest first; some may have been let through since
+	waiting []*pairQueue // oldest first; may contain stale entries
 }
 
-// defaultMaxTellsPerCaller is 256: if their entities have to be loaded, they take a tenth of a second.
+// defaultMaxTellsPerCaller is about 100 ms of work if every receiver has to be loaded.
 const defaultMaxTellsPerCaller = 256
 
-// maxCallers bounds the callers that a pair remembers. Beyond it, it forgets the one with the largest flood.
+// maxCallers limits the callers tracked per pair. At the limit, the caller with the most pending tells is
+// evicted.
 const maxCallers = 8
 
-// run posts the first tell of a pair, when it is its turn.
+// run posts a pair's first tell if a slot is free, and otherwise queues it for one.
 func (o *outbox) run(t *entity.Tell) {
 	o.mu.Lock()
 	q := o.pairs[pairOf(t)]
@@ -37,13 +38,14 @@ func (o *outbox) run(t *entity.Tell) {
 
 func (o *outbox) post(t *entity.Tell) { o.core.post(t.Call.To, &Job{tell: t}, 0) }
 
-// start reports whether the first tell of a pair may run. If not, it waits for its turn. o.mu is held.
+// start tries to acquire a slot for a pair's first tell. On failure, the pair waits for a slot. o.mu must
+// be held.
 func (o *outbox) start(q *pairQueue) bool {
 	first := q.tells[0].Call.Caller.Ref()
 	return o.startAs(q, first) || slices.ContainsFunc(q.callers, func(by entity.Ref) bool { return by != first && o.startAs(q, by) })
 }
 
-// startAs is start for the turns of one caller.
+// startAs is like start, but tries only one caller's slots.
 func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 	f := o.callers[by]
 	if f == nil {
@@ -59,7 +61,8 @@ func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
 	return true
 }
 
-// join notes the caller of a tell that has just come. It returns the first tell of the pair if that can be posted now. o.mu is held.
+// join adds a new tell's caller to the pair. It returns the pair's first tell if that can now run in the
+// caller's slot. o.mu must be held.
 func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
 	by := t.Call.Caller.Ref()
 	if len(q.tells) == 0 || slices.Contains(q.callers, by) {
@@ -82,7 +85,7 @@ func (f *callerTells) size() int {
 	return f.running + len(f.waiting)
 }
 
-// finishTurn ends the turn of a tell, and begins the next one of its caller.
+// finishTurn releases a tell's slot, and starts the next tell waiting for it.
 func (o *outbox) finishTurn(t *entity.Tell) {
 	if next := o.nextOfCaller(t); next != nil {
 		o.post(next)
@@ -94,7 +97,7 @@ func (o *outbox) nextOfCaller(t *entity.Tell) *entity.Tell {
 	defer o.mu.Unlock()
 	q := o.pairs[pairOf(t)]
 	if q == nil || q.runsIn == nil || q.tells[0].Number != t.Number {
-		return nil // A copy that came late.
+		return nil // Late duplicate.
 	}
 	f := q.runsIn
 	q.runsIn = nil
@@ -110,7 +113,8 @@ func (o *outbox) nextOfCaller(t *entity.Tell) *entity.Tell {
 	return nil
 }
 
-// countSpilled notes a change of whether a pair has more tells in the store than in memory. o.mu is held.
+// countSpilled updates o.spilled when a pair starts or stops overflowing its in-memory queue. o.mu must be
+// held.
 func (o *outbox) countSpilled(of pair, was, is bool) {
 	switch {
 	case was == is || of.to.IsExternal():
@@ -123,26 +127,28 @@ func (o *outbox) countSpilled(of pair, was, is bool) {
 	}
 }
 
-// behind reports whether many tells of an entity wait for one receiver.
+// behind reports whether any of an entity's outgoing queues has overflowed maxQueued.
 func (o *outbox) behind(from entity.Ref) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.spilled[from] > 0
 }
 
-// A request is paid for when it is made, but the tells that follow from it may take far longer. So nobody can add
-// to them while many of theirs are waiting: whatever a feature does, its work cannot be queued faster than it is done.
+// Rate limits charge for a request, but not for its tells, which can take far longer. As backpressure, a
+// caller with a large backlog cannot cause more tells. No feature can therefore queue work faster than the
+// server completes it.
 
 // backlog counts one caller's undelivered tells, in memory and in the store.
 type backlog struct {
 	tells         int
-	continuations int // those of an entity to itself, each of which may be followed by any number more
+	continuations int // tells from an entity to itself, each of which can spawn more
 }
 
 const (
-	// maxBacklogTells is 8,192: about a second of work, and eight times what a Step can send by default.
+	// maxBacklogTells is about a second of work, or eight times the default step_tells.
 	maxBacklogTells = 8 << 10
-	// maxBacklogContinuations is 64. The walks of one entity take turns, so each slows the others, such as that of an erasure.
+	// maxBacklogContinuations is low because an entity's long jobs take turns, so each one slows the rest,
+	// including erasures.
 	maxBacklogContinuations = 64
 )
 
@@ -150,7 +156,7 @@ func (w backlog) overLimit() bool {
 	return w.tells >= maxBacklogTells || w.continuations >= maxBacklogContinuations
 }
 
-// countBacklog counts a tell that has come (1) or gone (-1). o.mu is held.
+// countBacklog records that a tell was added (n = 1) or removed (n = -1). o.mu must be held.
 func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	if t.Call.To.IsExternal() || t.Unknown {
 		return
@@ -175,7 +181,8 @@ func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	}
 }
 
-// backlogged is entity.Env.Backlogged. Urgent methods pass, so that a stolen device cannot prevent its own signing out.
+// backlogged computes entity.Env.Backlogged. Urgent methods are exempt, so that a stolen device cannot
+// prevent its own sign-out.
 func (o *outbox) backlogged(c *entity.Call) bool {
 	if o.overLimit.Load() == 0 || c.Method.Urgent || c.Method.Internal {
 		return false
@@ -185,17 +192,21 @@ func (o *outbox) backlogged(c *entity.Call) bool {
 	return o.backlogs[c.Caller.Ref()].overLimit()
 }
 
-// Work that goes on by timers may be nobody's. So timers that yield keep pace with the tells of their entity.
+// Timers may have no caller to apply backpressure to. Timers of methods marked yields are throttled by
+// their entity's undelivered tells instead.
 const (
-	// maxYielding is how many of one entity run in a tick, the oldest first. 4: each may send a page of tells.
+	// maxYielding limits the yielding timers per entity and tick, since each can send a batch of tells.
+	// The oldest run first.
 	maxYielding = 4
-	// yieldFrom is the number of undelivered tells of an entity from which none runs. 100: about one such page.
+	// yieldFrom is the number of undelivered tells, about one batch, at which an entity's yielding timers
+	// are deferred.
 	yieldFrom = 100
-	// maxYield is after how long the oldest runs all the same. Otherwise whoever keeps the entity busy could stop it.
+	// maxYield is how long the oldest timer can be deferred. It prevents starvation on a busy entity.
 	maxYield = 10 * time.Second
 )
 
-// defersTimer reports whether a timer that is due has to stay in the store. passed counts those of this tick that yield.
+// defersTimer reports whether to postpone a due timer. passed counts each entity's yielding timers in this
+// tick.
 func (o *outbox) defersTimer(d *entity.DueTimer, passed map[entity.Ref]int) bool {
 	if m := o.core.Registry.ByName(d.Method()); m == nil || !m.Yields {
 		return false

@@ -36,8 +36,8 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 	})
 }
 
-// enqueueRead calls answer in the pool when it is the caller's turn. answer gets a refusal instead
-// if too many queries are waiting, or if the caller has disconnected meanwhile.
+// enqueueRead schedules answer on the fair queue. answer receives an error if the queue is full or the
+// caller has disconnected.
 func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool, answer func(refusal *entity.Error)) {
 	r.inFlight.Add(1)
 	refusal := r.queue.add(who, why, readTask{answer, gone}, func() bool { return r.Scheduler.Query(r.runNextRead) })
@@ -47,8 +47,7 @@ func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool
 	}
 }
 
-// WithView calls look with a View of somebody's own entity on the durable view, when it is their turn,
-// and waits until it returns.
+// WithView runs look in the query pool with a View of the user's own entity, and waits for it to return.
 func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity.Error {
 	policy := r.policies[who.Tenant]
 	if policy == nil {
@@ -65,13 +64,13 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 		out := r.Registry.WithView(view, who, entity.Env{
 			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
 		}, look)
-		r.recordFaults("a look at a user", &out)
+		r.recordFaults("user view", &out)
 		done <- out.Err
 	})
 	return <-done
 }
 
-// runNextRead runs the next question, and then those that have let their turn pass because of it.
+// runNextRead runs the next read task, followed by any tasks that its completion unblocks.
 func (r *Replica) runNextRead() {
 	for again := true; again; {
 		q, of, gone := r.queue.next()
@@ -144,7 +143,7 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 func (r *Replica) recordReadFault(ref entity.Ref, fault error) {
 	if fault != nil {
 		r.metrics.unreadable.Inc()
-		r.Log.Error("a log could not be read", "kind", ref.Kind.String(), "error", fault)
+		r.Log.Error("failed to read event log", "kind", ref.Kind.String(), "error", fault)
 	}
 }
 
@@ -206,7 +205,7 @@ func (m *meteredReader) Scan(lower, upper []byte, reverse bool, yield func(key, 
 // queryReaders holds the readers and the watchdog of one query in a single allocation.
 type queryReaders struct {
 	store    meteredReader
-	index    lazyIndex // only its time is charged, because the size of its rows depends on hidden words
+	index    lazyIndex // charged by time only, because row sizes could leak hidden text
 	watchdog watchdog
 }
 

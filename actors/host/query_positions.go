@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// A user's rows list the conversations that the user is in; conversations update them
-	// with tells. If a user connects while such a tell is being delivered, the connection
-	// waits for it: usually for two commits, and at most half a second, for slow disks.
+	// Conversations update a user's membership list with tells. A connecting device polls until those
+	// tells are delivered. That usually takes two commits, and is limited to half a second to allow for
+	// slow disks.
 	waitForTells = 2 * time.Millisecond
 	maxTellWaits = 250
 )
@@ -22,10 +22,9 @@ const (
 // view may show later ones already.
 func (r *Replica) Published() uint64 { return r.published.Load() }
 
-// InitialPositions reads the positions that a connecting device needs: of its user's own log, of
-// the user's latest conversations, as many as a device may have channels, and of the logs
-// in heard, which the device has received up to a seq. It calls done from another
-// goroutine. For gone, see Positions.
+// InitialPositions reads the log positions for a connecting device: the user's own log, up to MaxChannels
+// recent conversations, and the logs in heard, which maps each log to the last seq that the device
+// received. It calls done from another goroutine. For gone, see Positions.
 func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	fail := func(err *entity.Error) {
 		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
@@ -46,8 +45,8 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 	})
 }
 
-// afterTells calls then when all tells for an entity have been delivered. If that takes
-// too long, or one has an unknown method, it calls then with false.
+// afterTells calls then(true) once an entity has no undelivered incoming tells. It calls then(false) on
+// timeout, or if a tell has an unknown method.
 func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 	leading, awaited := r.core.Load(), r.recipients.has(ref)
 	if leading == nil || awaited {
@@ -62,8 +61,8 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 	r.Scheduler.After(waitForTells, func() { r.afterTells(ref, waits-1, then) })
 }
 
-// initialPositions uses the list in the user's rows if sure, which means that it is up to date. If
-// not, it asks each conversation whether the user is a member.
+// initialPositions implements InitialPositions. If sure is set, the user's membership list is current and
+// can be trusted. Otherwise, it checks membership in each conversation.
 func (r *Replica) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
 	view := r.positionReader(viewer.Ref())
 	defer r.closeView(view)
@@ -108,12 +107,12 @@ type subscribedLog struct {
 	entity.LogState
 }
 
-// latestLogs returns the logs whose events are sent to all members, and those in heard. The
-// log with the latest event comes first.
+// latestLogs returns the logs that push events to all members or appear in heard, most recently active
+// first.
 func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy) []subscribedLog {
 	found := make([]subscribedLog, 0, len(all))
-	var unknown []int       // in found
-	var rooms []*cachedHead // for each of these
+	var unknown []int       // indexes in found of the cache misses
+	var rooms []*cachedHead // the cache entry for each miss
 	for _, f := range all {
 		at, room := r.heads.get(f.Ref)
 		if room != nil {
@@ -122,7 +121,7 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 		found = append(found, subscribedLog{f, at})
 	}
 	if len(unknown) > 0 {
-		view := r.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
+		view := r.Storage.Snapshot() // Open after get, so that put can merge any later events.
 		for n, i := range unknown {
 			read, fault := r.Registry.LogState(view, found[i].Ref, pol, r.Storage.Incarnation())
 			r.recordReadFault(found[i].Ref, fault)
@@ -140,26 +139,25 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 	return found
 }
 
-// headCache caches the heads of conversations' logs that were read lately. Reading one takes
-// five rows, and a connecting device needs those of all its user's conversations.
-// Published events update the heads in the cache, and add none.
+// headCache caches the heads of recently read conversation logs. Each head costs five row reads, and a
+// connecting device needs one per conversation. Published events update existing entries, but never add
+// any.
 type headCache [headShards]headShard
 
 const (
 	// headShards is the number of locks, to avoid contention.
 	headShards = 64
-	// maxHeads bounds the heads of one shard: 128 Ki in all, about 14 MB.
+	// maxHeads limits the entries per shard. A full cache has 131,072 entries and uses about 14 MB.
 	maxHeads = 2048
 )
 
 type headShard struct {
-	mu sync.Mutex // guards what is below
+	mu sync.Mutex // guards the fields below
 	of map[entity.Ref]*cachedHead
 }
 
-// A cachedHead is known once it has been read from the store. Until then it only has what was
-// published since get returned it. The reader keeps the pointer, and so notices if the head
-// was removed from the cache meanwhile.
+// A cachedHead is a headCache entry. Until known is set, it is a placeholder that collects the events
+// published during the read. The reader holds the pointer so that it can detect an eviction.
 type cachedHead struct {
 	entity.LogState
 	known bool
@@ -169,9 +167,8 @@ func (h *headCache) shard(ref entity.Ref) *headShard {
 	return &h[(ref.ID^uint64(ref.Tenant))%headShards]
 }
 
-// update updates a head before the event is published. An event does not say that a
-// conversation has become large or small, so if that is possible, the head is removed and
-// read again.
+// update applies an event to the cache before it is published. If the conversation may have switched
+// between large and small, it invalidates the entry instead.
 func (h *headCache) update(e *entity.Event) {
 	s := h.shard(e.Ref)
 	s.mu.Lock()
@@ -185,7 +182,7 @@ func (h *headCache) update(e *entity.Event) {
 	}
 }
 
-// get returns the head of a log, if it is known. If not, room is where put stores it.
+// get returns a cached head. On a miss, it returns a placeholder to pass to put.
 func (h *headCache) get(ref entity.Ref) (known entity.LogState, room *cachedHead) {
 	s := h.shard(ref)
 	s.mu.Lock()
@@ -200,7 +197,7 @@ func (h *headCache) get(ref entity.Ref) (known entity.LogState, room *cachedHead
 		s.of = map[entity.Ref]*cachedHead{}
 	}
 	if len(s.of) >= maxHeads {
-		for old := range s.of { // Any of them: it can be read again.
+		for old := range s.of { // Evict an arbitrary entry.
 			delete(s.of, old)
 			break
 		}
@@ -210,8 +207,8 @@ func (h *headCache) get(ref entity.Ref) (known entity.LogState, room *cachedHead
 	return known, at
 }
 
-// put stores a head that was read after get returned room for it, unless it was removed
-// meanwhile. It returns the newer of what was read and what was published since.
+// put fills in a placeholder from get, unless it has been evicted. It returns read, updated with any
+// events published since get.
 func (h *headCache) put(ref entity.Ref, room *cachedHead, read entity.LogState) entity.LogState {
 	s := h.shard(ref)
 	s.mu.Lock()

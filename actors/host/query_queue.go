@@ -8,7 +8,7 @@ import (
 
 // readTask is a query or a log read that waits for the pool.
 type readTask struct {
-	run      func(refusal *entity.Error) // called once; nil: run it
+	run      func(refusal *entity.Error) // called once, with an error if the task was rejected
 	canceled func() bool                 // whether the caller has disconnected; may be nil
 }
 
@@ -18,20 +18,20 @@ type readTask struct {
 // The limit per lane shrinks as the queue fills, so a user with no waiting task is always admitted.
 // A lane may occupy only part of the pool at a time.
 type fairQueue struct {
-	maxRunning int // tasks of a lane that may run; 0: any number
+	maxRunning int // concurrent tasks per lane; 0 means no limit
 
-	mu      sync.Mutex // guards what is below
-	waiting int        // tasks
-	turns   int        // calls of runNextRead that the pool has not started; fewer than tasks only while a lane is at maxRunning
+	mu      sync.Mutex // guards the fields below
+	waiting int        // number of queued tasks
+	turns   int        // runNextRead calls queued in the pool; less than waiting only if a lane is at maxRunning
 	tenants map[entity.Tenant]*tenantQueue
-	round   fifo[*tenantQueue] // in the order of their turns, each tenant once if its round is not empty
+	round   fifo[*tenantQueue] // tenants with runnable lanes, in round-robin order
 }
 
 type tenantQueue struct {
 	number  entity.Tenant
-	waiting int // tasks
+	waiting int // number of queued tasks
 	lanes   map[laneKey]*lane
-	round   fifo[*lane] // each lane once, if it may begin a task
+	round   fifo[*lane] // runnable lanes, in round-robin order
 }
 
 // laneKey identifies a lane within a tenant. User number 0 is the server itself.
@@ -46,7 +46,7 @@ type readClass int8
 const (
 	forQueries readClass = iota
 	forLogs              // logins and recovery
-	forSteps             // what commands, tells and timers ask
+	forSteps             // asks from commands, tells and timers
 )
 
 type lane struct {
@@ -54,23 +54,22 @@ type lane struct {
 	tenant    *tenantQueue
 	questions fifo[readTask]
 	running   int
-	listed    bool // in the round of its tenant
+	listed    bool // the lane is in tenant.round
 }
 
 const (
-	// maxWaiting bounds all waiting tasks. 4,096: about a second of work, after which
-	// most clients retry anyway.
+	// maxWaiting limits the queue to about a second of work, after which most clients retry anyway.
 	maxWaiting = 4096
-	// maxLaneLength bounds one lane. 128: a client that starts requests everything that it shows
-	// at once, and the profiles allow 120 requests.
+	// maxLaneLength limits the tasks per lane. A starting client sends a burst of requests, and the
+	// profiles allow up to 120.
 	maxLaneLength = 128
-	// userShare and tenantShare lower the bounds when few places are free: a lane may have
-	// a 16th of the free places, and a tenant four times the free places.
+	// userShare and tenantShare tighten the limits as the queue fills. A lane is limited to 1/16 of the
+	// free capacity, and a tenant to 4 times the free capacity.
 	userShare, tenantShare = 16, 4
 )
 
-// add puts a task into its lane, or returns an error. turn schedules runNextRead in the
-// pool, and returns false if the pool refuses.
+// add queues a task, or returns an error if there is no room. turn must schedule runNextRead in the pool,
+// and report whether it succeeded.
 func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func() bool) *entity.Error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,8 +103,8 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	return nil
 }
 
-// next removes the next task, and those before it in its lane whose callers have
-// disconnected. of is its lane, for finish; nil: there is none that may run.
+// next dequeues the next runnable task, and returns it with its lane and any canceled tasks that it
+// skipped. The lane is nil if no task can run.
 func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,7 +131,8 @@ func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 	return q, of, gone
 }
 
-// finish ends a task of a lane. It reports whether the caller has to call next, in place of a turn that has found nothing to run.
+// finish marks one of a lane's tasks as done. It reports whether the caller must call next again, to make
+// up for a worker that found nothing runnable.
 func (l *fairQueue) finish(of *lane) (again bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -144,7 +144,7 @@ func (l *fairQueue) finish(of *lane) (again bool) {
 	return again
 }
 
-// schedule puts a lane into the round if it may begin a task, and forgets it if it has none. l.mu is held.
+// schedule adds a runnable lane to the rotation, or deletes an idle one. l.mu must be held.
 func (l *fairQueue) schedule(ln *lane) {
 	switch t := ln.tenant; {
 	case ln.listed:
@@ -163,7 +163,7 @@ func (l *fairQueue) schedule(ln *lane) {
 
 // A fifo is a queue that reuses its memory. The zero fifo is empty.
 type fifo[T any] struct {
-	items []T // from next on
+	items []T // the queue is items[next:]
 	next  int
 }
 
@@ -171,14 +171,14 @@ func (q *fifo[T]) len() int { return len(q.items) - q.next }
 
 func (q *fifo[T]) push(item T) {
 	if q.next > len(q.items)/2 && len(q.items) == cap(q.items) {
-		left := copy(q.items, q.items[q.next:]) // Instead of growing.
+		left := copy(q.items, q.items[q.next:]) // Compact instead of growing.
 		clear(q.items[left:])
 		q.items, q.next = q.items[:left], 0
 	}
 	q.items = append(q.items, item)
 }
 
-// pop takes out the item that has waited longest. There must be one.
+// pop removes and returns the oldest item. The queue must not be empty.
 func (q *fifo[T]) pop() (item T) {
 	q.items[q.next], item = item, q.items[q.next]
 	if q.next++; q.next == len(q.items) {

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// slowAfter is when a query counts as slow. Only a search through very long texts comes near it.
+	// slowAfter is the duration after which a query is considered slow. Only searches of very long texts
+	// approach it.
 	slowAfter = 500 * time.Millisecond
-	// maxQueryTime ends every query. That of a client waits no longer for its turn, either.
+	// maxQueryTime is the timeout for any query. It also limits how long a client's query can be queued.
 	maxQueryTime = 10 * time.Second
 )
 
@@ -19,10 +20,10 @@ type watchdog struct {
 	replica  *Replica
 	began    time.Duration
 	canceled func() bool // may be nil
-	slow     bool        // it counts in of.slow
+	slow     bool        // counted in Replica.slow
 }
 
-// Check returns why the query must end, or nil.
+// Check returns an error if the query must be aborted.
 func (w *watchdog) Check() *entity.Error {
 	took := w.replica.Clock.Elapsed() - w.began
 	switch {

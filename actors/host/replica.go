@@ -14,16 +14,16 @@ import (
 	"kith/actors/policy"
 )
 
-// A Replica is what every node does with its copy of the store: it answers queries, keeps an index, and passes
-// on what has become durable.
+// A Replica is the read side of a node. It serves queries, maintains the index, and publishes durable
+// events.
 type Replica struct {
 	Config
 	policies map[entity.Tenant]*policy.Policy
 	numbers  map[string]entity.Tenant
-	core     atomic.Pointer[Core] // nil: another node runs the entities
+	core     atomic.Pointer[Core] // nil unless this node is the leader
 
-	inFlight       atomic.Int64                   // queries not yet answered, and calls not yet accepted or refused
-	slow           atomic.Int64                   // queries that are running, and slow
+	inFlight       atomic.Int64                   // queries not yet answered, and calls not yet accepted or rejected
+	slow           atomic.Int64                   // number of slow queries running
 	published      atomic.Uint64                  // the revision of the last commit whose events have all been published
 	journaled      atomic.Uint64                  // the last commit with a row in the journal
 	dailyBudgets   map[entity.Tenant]*dailyBudget // not in the Core, so that a re-elected leader keeps its counters
@@ -31,14 +31,15 @@ type Replica struct {
 	queue          fairQueue
 	lastWrites     lastWrites
 	recipients     pendingRecipients
-	indexConsumer  *entity.Consumer // nil: no feature has an index
-	indexer        *indexer         // nil: the node has none
+	indexConsumer  *entity.Consumer // nil if no feature declares an index
+	indexer        *indexer         // nil if this node has no index
 	time           serverClock
 	metrics        *metrics
-	recoversPanics bool // panics of callbacks are recovered; does not change after the start
+	recoversPanics bool // whether to recover panics in callbacks; set at startup
 }
 
-// NewReplica opens a store. It numbers new tenants; in a cluster, the leader must have done that.
+// NewReplica opens a store and assigns numbers to new tenants. In a cluster, the leader must already have
+// assigned them.
 func NewReplica(cfg Config) (*Replica, error) {
 	cfg.MaxTellsPerCaller = cmp.Or(cfg.MaxTellsPerCaller, defaultMaxTellsPerCaller)
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
@@ -60,7 +61,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	}
 	r.lastWrites.before = revision
 	r.published.Store(revision)
-	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "it follows time servers")
+	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "synchronized with time servers")
 	if err := r.numberTenants(view, revision); err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (r *Replica) numberTenants(view entity.Reader, revision uint64) (err error)
 	for name, t := range r.numbers {
 		r.policies[t], r.dailyBudgets[t] = r.Tenants[name], &dailyBudget{policy: r.Tenants[name]}
 	}
-	if len(writes) > 0 || revision == 0 { // What seems new may only have been lost.
+	if len(writes) > 0 || revision == 0 { // A tenant or store that looks new may have lost its node rows.
 		err = entity.CheckNode(view)
 	}
 	if err != nil || len(writes) == 0 {
@@ -104,7 +105,8 @@ func (c *Config) RetentionHashes() map[string]uint64 {
 	return lives
 }
 
-// NumberTenants returns the numbers of the tenants in Config.RetentionHashes, and the writes that store those which are new.
+// NumberTenants returns each tenant's number, and the writes that store newly assigned numbers. lives is
+// the result of Config.RetentionHashes.
 func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[string]entity.Tenant, writes []entity.Write, err error) {
 	known, err := entity.ReadTenants(view)
 	if err != nil {
@@ -132,7 +134,8 @@ func (r *Replica) Tenant(name string) (entity.Tenant, bool) {
 // Policy returns the policy of a tenant, or nil if it is not configured.
 func (r *Replica) Policy(t entity.Tenant) *policy.Policy { return r.policies[t] }
 
-// policyOf returns nil also if the call would leave the caller's tenant.
+// policyOf returns the policy for a call, or nil if the tenant is not configured or the call crosses
+// tenants.
 func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	if call.To.Tenant != call.Caller.Tenant {
 		return nil
@@ -150,7 +153,8 @@ func (r *Replica) publishAll(events []*entity.Event) {
 	}
 }
 
-// finishCommit ends a group, whose commit has a revision if it has written something.
+// finishCommit marks a group as published and flushes the listener. revision is 0 if the group wrote
+// nothing.
 func (r *Replica) finishCommit(revision uint64) {
 	if revision != 0 {
 		r.published.Store(revision)
@@ -165,24 +169,21 @@ func (r *Replica) closeView(view entity.Snapshot) {
 	}
 }
 
-// Results and events are passed to callbacks once they are durable. If a callback panics,
-// the others are still called. Only a Host recovers such panics; in a Core that a test
-// runs, the test sees them.
+// The following wrappers isolate callbacks, so that one panic does not prevent other results and events
+// from being delivered. A Core that a test drives directly does not recover, so the test sees the panic.
 
-// result calls done with the result of a call.
 func (r *Replica) result(done func(entity.Result), result entity.Result) {
 	defer r.recoverCallback()
 	done(result)
 }
 
-// reply runs a question from the pool, or refuses it.
+// reply runs a read task's callback, and marks the task as finished.
 func (r *Replica) reply(answer func(refusal *entity.Error), refusal *entity.Error) {
 	defer r.inFlight.Add(-1)
 	defer r.recoverCallback()
 	answer(refusal)
 }
 
-// publish passes an event or a signal to the listener.
 func (r *Replica) publish(e *entity.Event) {
 	defer r.recoverCallback()
 	r.Listener.Published(e)
@@ -202,19 +203,18 @@ func (r *Replica) recoverCallback() {
 	}
 	if p := recover(); p != nil {
 		r.metrics.panics.Inc()
-		r.Log.Error("a callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+		r.Log.Error("callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 	}
 }
 
-// lastWrites has, for each entity, a commit after which nothing of the entity was written.
-// Entities whose numbers have the same remainder share a slot, so the answer may be too
-// high, but never too low. It takes half a megabyte for any number of entities.
+// lastWrites tracks an upper bound on each entity's last write revision, in a fixed 512 KiB. Entities
+// share slots, so a result can be too high but never too low.
 type lastWrites struct {
 	before uint64 // the last commit before the node started
 	at     [1 << 16]atomic.Uint64
 }
 
-// record is called before the commit is visible to anybody.
+// record must be called before the commit becomes visible.
 func (w *lastWrites) record(entityID, revision uint64) {
 	w.at[entityID%uint64(len(w.at))].Store(revision)
 }

@@ -10,46 +10,43 @@ import (
 	"kith/actors/entity"
 )
 
-// sweeper deletes what no timer of an entity deletes in time: dead letters, inbox rows, and data whose time has
-// become shorter because the policy has changed. Entities set their timers by the policy of that
-// moment, or none if the data was to stay. So all entities of the tenant are swept once. Only Tick
-// uses it.
+// sweeper deletes data that entity timers do not cover: old dead letters, stale inbox rows, and data whose
+// retention period was shortened. Timers reflect the policy at the time they were set, so a policy change
+// requires one sweep of all the tenant's entities. Only Tick uses the sweeper.
 type sweeper struct {
 	core    *Core
-	tenants []entity.Tenant // whose entities are still to be swept
-	shard   uint16          // the place in the first of them
+	tenants []entity.Tenant // tenants awaiting a full sweep
+	shard   uint16          // current shard of tenants[0]
 	cursor  []byte
 	running atomic.Int64                  // entities that are being swept
-	since   atomic.Pointer[time.Duration] // when the first of the tenants was begun, by Clock.Elapsed; nil: there are none
+	since   atomic.Pointer[time.Duration] // Clock.Elapsed when the full sweep started; nil if none is running
 
-	lastDeadLetterSweep time.Duration // when dead letters were last looked at, by Clock.Elapsed
+	lastDeadLetterSweep time.Duration // in Clock.Elapsed time
 
 	inboxScan entity.InboxScan
 }
 
 const (
-	// sweptPerTick is how many entities are swept in a second. 64: a million in four hours, with
-	// less than a hundredth of a core.
+	// sweptPerTick limits a full sweep to less than 1% of a core. A million entities take about 4 hours.
 	sweptPerTick = 64
-	// deadLetterSweepInterval is how often old dead letters are deleted, and maxSweptDeadLetters how many of a shard at
-	// once.
+	// Expired dead letters are deleted every deadLetterSweepInterval, up to maxSweptDeadLetters per shard.
 	deadLetterSweepInterval = time.Hour
 	maxSweptDeadLetters     = 1000
-	// seeksPerTick bounds the search for inbox rows. An entity takes one or two seeks: a million take half an hour.
+	// seeksPerTick limits the inbox scan. At one or two seeks each, a million entities take half an hour.
 	seeksPerTick = 1000
-	// sweptDeadLetters is their class in the metrics.
+	// sweptDeadLetters is the metric label for deleted dead letters.
 	sweptDeadLetters = "dead_letters"
 )
 
-// start finds the tenants whose policies have changed since their entities were last swept. Until the
-// sweep ends they count as swept by no policy, because it may be changed back meanwhile.
+// start finds the tenants whose retention settings have changed since their last full sweep. It clears
+// their stored hash until the sweep finishes, in case the change is reverted midway.
 func (s *sweeper) start(view entity.Reader) error {
 	swept, err := entity.ReadSwept(view)
 	if err != nil {
-		return fmt.Errorf("read how tenants were swept: %w", err)
+		return fmt.Errorf("read tenant sweep state: %w", err)
 	}
 	c := s.core
-	s.inboxScan.First = uint16(c.revision % entity.Shards) // So that a server which often restarts gets to all shards.
+	s.inboxScan.First = uint16(c.revision % entity.Shards) // Vary the start, so that frequent restarts still cover all shards.
 	var writes []entity.Write
 	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
 		t := c.numbers[name]
@@ -65,8 +62,8 @@ func (s *sweeper) start(view entity.Reader) error {
 	return c.commit(writes)
 }
 
-// retentionLag returns for how long data may have outlived its time because the server is behind. All
-// timers count, because accounts and messages that delete themselves have timers of their own.
+// retentionLag returns how far the deletion of expired data may be behind schedule. It considers all
+// timers, because account deletion and disappearing messages use their own.
 func (c *Core) retentionLag() (late time.Duration) {
 	if since := c.sweeper.since.Load(); since != nil {
 		late = c.Clock.Elapsed() - *since
@@ -83,7 +80,7 @@ func (s *sweeper) tick() {
 	if len(s.tenants) > 0 && s.running.Load() == 0 {
 		if err := s.next(); err != nil {
 			s.core.metrics.unreadable.Inc()
-			s.core.Log.Error("the entities of a tenant cannot be read; old data may stay until they are used", "error", err)
+			s.core.Log.Error("failed to sweep tenant; idle entities may retain expired data", "error", err)
 			s.tenants, s.shard, s.cursor = s.tenants[1:], 0, nil
 		}
 	}
@@ -92,19 +89,19 @@ func (s *sweeper) tick() {
 	}
 	if err := s.sweepInboxes(); err != nil {
 		s.core.metrics.unreadable.Inc()
-		s.core.Log.Error("the notes of received tells cannot be read; some may stay", "error", err)
+		s.core.Log.Error("failed to scan inbox rows; stale rows may remain", "error", err)
 	}
 	if now := s.core.Clock.Elapsed(); now-s.lastDeadLetterSweep >= deadLetterSweepInterval {
 		s.lastDeadLetterSweep = now
 		if err := s.sweepDeadLetters(); err != nil {
 			s.core.metrics.unreadable.Inc()
-			s.core.Log.Error("dead letters cannot be read", "error", err)
+			s.core.Log.Error("failed to read dead letters", "error", err)
 		}
 	}
 }
 
-// next sweeps the next entities of the first tenant. After the last one it stores that the tenant
-// is done.
+// next sweeps the next batch of the first tenant's entities. After the last batch, it stores the tenant's
+// new retention hash.
 func (s *sweeper) next() error {
 	c, tenant := s.core, s.tenants[0]
 	view := c.Storage.Snapshot()
@@ -123,7 +120,7 @@ func (s *sweeper) next() error {
 		s.cursor = nil
 	}
 	if s.running.Load() > 0 {
-		return nil // The last ones may not be durable yet.
+		return nil // Wait until the last sweeps are durable.
 	}
 	for name, t := range c.numbers {
 		if t == tenant {
@@ -134,8 +131,8 @@ func (s *sweeper) next() error {
 	return nil
 }
 
-// sweepInboxes goes through the store once after each start, and deletes the inbox rows that have left the outbox. The job
-// that does so at once is only in memory: a crash loses it, and a backup lacks it.
+// sweepInboxes scans the store once per startup, and deletes inbox rows whose tells have left the outbox.
+// The job that normally deletes them exists only in memory, so a crash or a restore loses it.
 func (s *sweeper) sweepInboxes() error {
 	if s.inboxScan.Done {
 		return nil
@@ -150,7 +147,7 @@ func (s *sweeper) sweepInboxes() error {
 	})
 }
 
-// sweepDeadLetters deletes the dead letters that their tenants no longer keep.
+// sweepDeadLetters deletes dead letters older than their tenant's DeadLetterTTL.
 func (s *sweeper) sweepDeadLetters() error {
 	c := s.core
 	view := c.Storage.Snapshot()

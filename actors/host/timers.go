@@ -12,34 +12,34 @@ import (
 	"kith/actors/mutant"
 )
 
-// timerRunner runs the commands of timers when they are due. Timers stay in the store; in memory
-// are only the time of the next one of each shard, and those that are running.
+// timerRunner fires timers when they are due. Timers live in the store. The runner tracks only each
+// shard's next due time and the timers in flight.
 type timerRunner struct {
 	core *Core
 	next [entity.Shards]atomic.Int64 // no timer of the shard is due before this time, in Unix milliseconds
 
-	// Timers that are due but have unknown methods, when the shard was last read.
+	// unknown counts the due timers with unknown methods, as of each shard's last scan.
 	unknown [entity.Shards]atomic.Int64
 
-	// The time of the oldest timer that was due when the shard was last read, in Unix milliseconds; 0: none was.
+	// oldest is the time of the oldest due timer at each shard's last scan, in Unix milliseconds, or 0.
 	oldest [entity.Shards]atomic.Int64
 
-	paused        atomic.Bool // for BeginTimers
+	paused        atomic.Bool // set until BeginTimers
 	refiring      atomic.Bool // all timers are being run early; see refireAll
 	restartRefire atomic.Bool // refiring starts again from the first timer
 
 	ticking sync.Mutex       // held by tick; guards the fields up to mu
-	first   uint16           // the shard that tick reads first: one that had to wait last time
-	shard   uint16           // the shard whose timers are being refired; entity.Shards: all have been
-	last    *entity.DueTimer // the last refired timer of that shard; nil: none yet
+	first   uint16           // the shard where the last tick ran out of capacity
+	shard   uint16           // the shard being refired; entity.Shards when finished
+	last    *entity.DueTimer // the last timer refired in that shard, or nil
 
-	mu     sync.Mutex // guards what is below
+	mu     sync.Mutex // guards the fields below
 	firing map[timerKey]*timerAttempt
-	waits  int  // how many of these wait for another attempt
+	waits  int  // number of entries in firing that are in backoff
 	behind bool // more timers are due than may run at once
 }
 
-// A timerKey names a timer.
+// A timerKey identifies a timer.
 type timerKey struct {
 	ref  entity.Ref
 	name string
@@ -53,26 +53,24 @@ type timerAttempt struct {
 }
 
 const (
-	// maxFiring bounds the timers that run at once; the others wait in the store. At 20 µs
-	// each, 1,024 take a fiftieth of a second.
+	// maxFiring limits the timers in flight to about 20 ms of work, at 20 µs each.
 	maxFiring = 1024
-	// maxFiringShard bounds those of one shard in one tick, so that a busy shard does not
-	// delay the others.
+	// maxFiringShard limits the timers per shard and tick, so that a busy shard does not starve the rest.
 	maxFiringShard = maxFiring / 16
 	// unreadableWait is the delay before the timers of a shard are read again after an
 	// error. Each attempt writes a line to the log.
 	unreadableWait = time.Minute
 )
 
-// noTimer is the time of the next timer where there is none.
+// noTimer is the next due time of a shard without timers.
 const noTimer = math.MaxInt64
 
-// BeginTimers ends what Config.TimersPaused has asked for.
+// BeginTimers starts the timers that Config.TimersPaused held back.
 func (c *Core) BeginTimers() { c.timers.paused.Store(false) }
 
-// FireOverdue runs the timers that are due, without waiting for the next Tick, and reports whether
-// any that was due at a time has yet to take effect. Timers that have failed or cannot be read do not
-// count: waiting would not help.
+// FireOverdue fires due timers without waiting for the next Tick. It reports whether any timer due by at
+// has yet to take effect. It ignores failing and unreadable timers, because waiting for them would not
+// help.
 func (c *Core) FireOverdue(at time.Time) (left bool) {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
@@ -88,7 +86,7 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 	return left
 }
 
-// failed reports whether a timer needs more than one attempt.
+// failed reports whether a timer is being retried.
 func (t *timerRunner) failed(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -119,7 +117,7 @@ func (t *timerRunner) tick() {
 		}
 		if err := t.fire(shard, now, min(room, maxFiringShard)); err != nil {
 			c.metrics.unreadable.Inc()
-			c.Log.Error("the timers of a shard cannot be read; they are tried again", "shard", shard, "error", err)
+			c.Log.Error("failed to read timers; will retry", "shard", shard, "error", err)
 			t.oldest[shard].CompareAndSwap(0, now.UnixMilli())
 			t.noteDue(shard, now.Add(unreadableWait).UnixMilli())
 		}
@@ -133,17 +131,16 @@ func (t *timerRunner) tick() {
 	}
 }
 
-// refireAll runs every timer once, whenever it is due. It is called when the time was set
-// back: timers that were set while the clock was ahead would be late. A command that comes
-// too early sets its timer again. If the node stops before all have run, it starts again
-// from the first one.
+// refireAll fires every timer once, regardless of its due time. It is called after the clock is set back,
+// when timers set under the wrong clock would otherwise be late. A command that fires early reschedules
+// itself. If the node restarts midway, the pass starts over.
 func (t *timerRunner) refireAll() {
 	t.refiring.Store(true) // The next commit stores it.
 	t.restartRefire.Store(true)
 }
 
-// refireSome refires as many timers as may run now. If the timers of a shard cannot be
-// read, they run when they are due.
+// refireSome continues refireAll up to the available capacity. Timers in an unreadable shard are skipped,
+// and fire at their due time.
 func (t *timerRunner) refireSome() {
 	c := t.core
 	view := c.Storage.Snapshot()
@@ -160,7 +157,7 @@ func (t *timerRunner) refireSome() {
 		})
 		if err != nil {
 			c.metrics.unreadable.Inc()
-			c.Log.Error("the timers of a shard cannot be read; some may come late", "shard", t.shard, "error", err)
+			c.Log.Error("failed to read timers; some may fire late", "shard", t.shard, "error", err)
 		}
 		if room == 0 {
 			t.markBehind()
@@ -185,11 +182,11 @@ func (t *timerRunner) capacity() int {
 	return room
 }
 
-// fire runs at most the given number of timers of a shard that are due. It skips timers of
-// tenants that are not configured, and those with unknown methods.
+// fire starts a limited number of a shard's due timers. It skips timers with an unconfigured tenant or an
+// unknown method.
 func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 	c := t.core
-	t.next[shard].Store(noTimer) // Timers that are set from now on lower it again.
+	t.next[shard].Store(noTimer) // noteDue lowers it for timers set during the scan.
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
 	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
@@ -202,7 +199,7 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 			c.logUnknownMethod(d.Method())
 			return true
 		}
-		oldest = cmp.Or(oldest, d.At) // Its row stays until it is done.
+		oldest = cmp.Or(oldest, d.At) // Running timers still have rows, so they count.
 		if posted == most {
 			t.markBehind()
 			return false
@@ -226,14 +223,14 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 	return nil
 }
 
-// markBehind notes that more timers are due than may run at once.
+// markBehind records that more timers are due than can run at once.
 func (t *timerRunner) markBehind() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.behind = true
 }
 
-// noteDue notes that a timer of a shard is due at a time.
+// noteDue lowers a shard's next due time to at.
 func (t *timerRunner) noteDue(shard uint16, at int64) {
 	for {
 		old := t.next[shard].Load()
@@ -243,7 +240,7 @@ func (t *timerRunner) noteDue(shard uint16, at int64) {
 	}
 }
 
-// begin reports whether a timer is to be run now. It returns false if it is running.
+// begin marks a timer as in flight. It returns false if it already is.
 func (t *timerRunner) begin(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -260,7 +257,7 @@ func (t *timerRunner) begin(d *entity.DueTimer) bool {
 
 func keyOf(d *entity.DueTimer) timerKey { return timerKey{d.Ref, d.Name()} }
 
-// released handles what a durable outcome says about timers.
+// released updates the timer state from a durable outcome.
 func (t *timerRunner) released(it *commitItem) {
 	if it.out.NextTimer != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
 		t.noteDue(it.activation.Ref().Shard(), it.out.NextTimer)
@@ -276,7 +273,7 @@ func (t *timerRunner) released(it *commitItem) {
 	case it.out.Panic != "", it.out.Fault != nil:
 		t.scheduleRetry(d, it.out.Err.Msg, true)
 	case it.out.ExceededLimit != "":
-		t.deadLetter(d, "it exceeds the limits of one step: "+it.out.ExceededLimit)
+		t.deadLetter(d, "step limit exceeded: "+it.out.ExceededLimit)
 	case it.out.Err != nil && it.out.Err.Code == entity.Unsupported && len(it.out.Writes) == 0:
 		t.deadLetter(d, it.out.Err.Msg)
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
@@ -286,8 +283,8 @@ func (t *timerRunner) released(it *commitItem) {
 	}
 }
 
-// done removes a timer that has run. After the last one it reads the next ones at once, if
-// there are more.
+// done marks a timer as finished. If it was the last one running and more are due, it schedules another
+// tick immediately.
 func (t *timerRunner) done(d *entity.DueTimer) {
 	t.mu.Lock()
 	k := keyOf(d)
@@ -305,14 +302,14 @@ func (t *timerRunner) done(d *entity.DueTimer) {
 	}
 }
 
-// scheduleRetry runs a timer once more, after a delay. One that panics too often becomes a dead
-// letter. If several copies of it fail, it is retried once.
+// scheduleRetry refires a timer after a backoff, unless a retry is already scheduled. After maxTries
+// panics, the timer becomes a dead letter.
 func (t *timerRunner) scheduleRetry(d *entity.DueTimer, reason string, panicked bool) {
 	t.mu.Lock()
 	f := t.firing[keyOf(d)]
 	if f == nil || f.waiting {
 		t.mu.Unlock()
-		return // A copy that came late.
+		return // Late duplicate.
 	}
 	if panicked {
 		f.panics++
@@ -320,7 +317,7 @@ func (t *timerRunner) scheduleRetry(d *entity.DueTimer, reason string, panicked 
 	if f.panics >= maxTries {
 		first := f.panics == maxTries && panicked
 		t.mu.Unlock()
-		if first { // If there are more, it is being dead-lettered already.
+		if first { // Otherwise it is already being dead-lettered.
 			t.deadLetter(d, reason)
 		}
 		return
@@ -348,6 +345,6 @@ func (t *timerRunner) scheduleRetry(d *entity.DueTimer, reason string, panicked 
 // so this is a job of the entity.
 func (t *timerRunner) deadLetter(d *entity.DueTimer, reason string) {
 	t.core.metrics.parked.Inc()
-	t.core.Log.Error("a timer became a dead letter", "method", d.Method(), "reason", reason)
+	t.core.Log.Error("timer failed; stored as a dead letter", "method", d.Method(), "reason", reason)
 	t.core.post(d.Ref, &Job{due: d, deadLetterReason: reason}, 0)
 }

@@ -10,13 +10,13 @@ import (
 	"kith/actors/entity"
 )
 
-// A Submitter runs calls. host.Host is one.
+// A Submitter runs calls. host.Host implements it.
 type Submitter interface {
 	// Submit never blocks. It calls done once, on any goroutine, when the result is durable.
 	Submit(call *entity.Call, done func(entity.Result))
 }
 
-// A Node also knows the tenants.
+// A Node is a Submitter that can also look up tenants.
 type Node interface {
 	Submitter
 	// Tenant returns the number of a configured tenant.
@@ -31,7 +31,7 @@ func Call[Resp proto.Message](ctx context.Context, node Submitter, registry *ent
 	return Await[Resp](ctx, Start(node, registry, caller, req))
 }
 
-// Start begins a call of a method, which may be internal.
+// Start calls a method, which may be internal, without waiting for the result.
 func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req proto.Message) Future {
 	call, refused := registry.NewInternalCall(caller, req)
 	if refused == nil {
@@ -42,15 +42,15 @@ func Start(node Submitter, registry *entity.Registry, caller entity.Caller, req 
 	return result
 }
 
-// Submit begins a call that has its address already.
+// Submit is like Start for a call that is already routed.
 func Submit(node Submitter, call *entity.Call) Future {
 	result := make(chan entity.Result, 1)
 	node.Submit(call, func(r entity.Result) { result <- r })
 	return result
 }
 
-// Await returns the reply of a call, or its refusal as an *entity.Error. If ctx ends first, it returns the cause of
-// that, and a command may still take effect.
+// Await returns a call's reply, or its error as an *entity.Error. If ctx is done first, it returns
+// context.Cause(ctx), and the command may still take effect.
 func Await[Resp proto.Message](ctx context.Context, call Future) (reply Resp, err error) {
 	select {
 	case <-ctx.Done():

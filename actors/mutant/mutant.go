@@ -42,29 +42,29 @@ const (
 	CallOvertakes     ID = "call-overtakes"       // a call does not wait for an earlier one that waits for answers
 	EventToClosedSide ID = "event-to-closed-side" // events of a direct conversation are sent to a user who has closed their side
 	ConsumerAhead     ID = "consumer-ahead"       // a consumer's position is stored before it has handled the events
-	TableForgotten    ID = "table-forgotten"      // the rows about an erased person in some tables stay
-	ErasedReturns     ID = "erased-returns"       // a late tell brings back an erased person
-	FileKept          ID = "file-kept"            // the owner of a file does not hear that a message with it is gone
-	CellShown         ID = "cell-shown"           // others are told the cell that a phone has reported, and not its area
-	MoveShownAtOnce   ID = "move-shown-at-once"   // others see a move at once, and not at the next tick
+	TableForgotten    ID = "table-forgotten"      // erasure skips tables keyed by member number
+	ErasedReturns     ID = "erased-returns"       // a late tell recreates an erased user
+	FileKept          ID = "file-kept"            // a file's owner is not notified when its message is deleted
+	CellShown         ID = "cell-shown"           // other users see the reported cell instead of its area
+	MoveShownAtOnce   ID = "move-shown-at-once"   // other users see a move immediately instead of at the next tick
 	RestrictionLost   ID = "restriction-lost"     // a member who leaves loses their restriction
 	BanStopsAtThread  ID = "ban-stops-at-thread"  // a user who was banned from a tribe still reads its comments
-	PostForMore       ID = "post-for-more"        // a post for chosen people is shown to all members
+	PostForMore       ID = "post-for-more"        // a post for selected users is shown to all members
 	PostForFewer      ID = "post-for-fewer"       // a post for followers is not shown to them
 	SeatTwice         ID = "seat-twice"           // the last seat of a meetup is given twice
-	AddressForAll     ID = "address-for-all"      // a user without a seat is told the address of a meetup
-	AnswerEndsTwice   ID = "answer-ends-twice"    // the answer of an assistant stays open after it has ended
+	AddressForAll     ID = "address-for-all"      // a user without a seat sees a meetup's address
+	AnswerEndsTwice   ID = "answer-ends-twice"    // an assistant's answer stays open after it has ended
 )
 
 // Mutants of package raft.
 const (
 	LogNotSynced    ID = "log-not-synced"   // the log is written without an fsync
-	NoQuorum        ID = "no-quorum"        // a proposal counts as done when the leader's own log has it
+	NoQuorum        ID = "no-quorum"        // a proposal commits once it is in the leader's own log
 	StaleTerm       ID = "stale-term"       // a proposal that was made for an earlier term is accepted
 	LeadsEarly      ID = "leads-early"      // a new leader begins before it has applied the entries of earlier terms
-	UnsyncedTrim    ID = "unsynced-trim"    // the log forgets entries that the machine has not made durable
+	UnsyncedTrim    ID = "unsynced-trim"    // the log is trimmed before the state machine is durable
 	VoteNotKept     ID = "vote-not-kept"    // a restarted member has forgotten its term and its vote
-	UnconfirmedRead ID = "unconfirmed-read" // a read does not ask the others
+	UnconfirmedRead ID = "unconfirmed-read" // a read skips the quorum check
 	FollowerAhead   ID = "follower-ahead"   // followers learn that an entry is committed before the leader has applied it
 )
 

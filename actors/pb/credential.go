@@ -1,6 +1,7 @@
 package pb
 
-// FindCredential returns the first credential of a kind that has a name ("": any), or nil.
+// FindCredential returns the first credential with the given method and name, or nil. An empty name
+// matches any name.
 func FindCredential(all []*Credential, way Credential_Method, name string) *Credential {
 	for _, c := range all {
 		if c.Method == way && (name == "" || c.Name == name) {
@@ -10,7 +11,7 @@ func FindCredential(all []*Credential, way Credential_Method, name string) *Cred
 	return nil
 }
 
-// Leads reports whether the name of such a credential is an entity that leads to its user.
+// Leads reports whether credentials of this method have a NAME entity that maps them to their user.
 func (w Credential_Method) Leads() bool {
 	return w == Credential_MAIL || w == Credential_PHONE || w == Credential_PROVIDER || w == Credential_OTHER_DEVICE
 }

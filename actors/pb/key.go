@@ -2,15 +2,14 @@ package pb
 
 import "encoding/binary"
 
-// A Key orders the rows of a table. Keys built from the same sequence of part
-// types sort as their parts do. Each table with a key has a type for it, which is
-// generated from the parts that its option names.
+// A Key is an order-preserving encoding of a row's key: keys with the same part types sort by their parts.
+// Each keyed table also has a key struct, generated from its (table) option.
 type Key []byte
 
-// A Prefix names the rows whose keys K begin alike; nil: all.
+// A Prefix selects the rows whose keys, of type K, start with it. A nil Prefix selects all rows.
 type Prefix[K any] []byte
 
-// An Entity is part of a key: the name of an entity.
+// An Entity is a key part that holds an entity's address.
 type Entity struct {
 	Tenant uint32
 	Kind   Kind
@@ -23,14 +22,14 @@ func (k Key) U64(n uint64) Key { return binary.BigEndian.AppendUint64(k, n) }
 // U32 appends n, so that keys sort by it.
 func (k Key) U32(n uint32) Key { return binary.BigEndian.AppendUint32(k, n) }
 
-// Str appends s and a terminator, so that "a" sorts before "aa". s has no zero
-// byte: the doors refuse identifiers with one.
+// Str appends s and a NUL terminator, so that "a" sorts before "aa". s must not contain NUL. The gateway
+// rejects identifiers that do.
 func (k Key) Str(s string) Key { return append(append(k, s...), 0) }
 
 // Entity appends e, so that keys sort by it.
 func (k Key) Entity(e Entity) Key { return append(k.U32(e.Tenant), byte(e.Kind)).U64(e.Number) }
 
-// Rest appends s, after which nothing follows.
+// Rest appends s without a terminator, so it must be the last part.
 func (k Key) Rest(s string) Key { return append(k, s...) }
 
 // TakeU64 splits off a leading U64.
@@ -57,5 +56,5 @@ func (k Key) TakeEntity() (e Entity, rest Key) {
 	return e, rest
 }
 
-// TakeRest takes what is left.
+// TakeRest returns all remaining bytes.
 func (k Key) TakeRest() (string, Key) { return string(k), nil }

@@ -25,39 +25,37 @@ import (
 	"kith/actors/pb"
 )
 
-// Unlimited is the duration of something that never ends.
+// Unlimited is the Duration value that means no time limit.
 const Unlimited time.Duration = -1
 
-// maxPolicyKeys is the largest number of keys. 256: the number of a key is a byte, so that
-// reading a value needs no bounds check.
+// maxPolicyKeys limits the number of keys. A key's index fits in a byte, so reading a value needs no
+// bounds check.
 const maxPolicyKeys = 256
 
-// A Policy has the settings of a tenant: limits and other values that differ between
-// products. Each is declared next to the code that uses it (NewInt, NewDuration, NewBool),
-// with its value in each profile, and can be changed in the tenant's configuration. A limit
-// that tenants may want to change must be a key of the policy, and no constant. A Policy is
-// created and validated at the start and never changes, so it can be shared.
+// A Policy holds a tenant's settings. Declare each one next to the code that uses it, with NewInt,
+// NewDuration or NewBool. Any limit that tenants may want to change must be a policy key rather than a
+// constant. A Policy is validated at startup and then immutable, so it is safe to share.
 type Policy struct {
-	// Name is the profile on which the policy is based. Some keys have other bounds in some
-	// profiles.
+	// Name is the profile that the policy is based on. Some profiles restrict the range of some keys.
 	Name string
-	// Terms are the texts that users accept; nil: there are none.
+	// Terms holds the terms of service, or is nil if there are none.
 	Terms *Terms
-	// RunBy says who runs the server and how to reach them, in one line for users.
+	// RunBy is the operator's name and contact details, as one line shown to users.
 	RunBy string
-	// Push says how the tenant can send notifications.
+	// Push lists the tenant's push notification providers.
 	Push PushProviders
-	// Assistants are the users for whom a model answers.
+	// Assistants lists the tenant's AI assistants.
 	Assistants []*pb.AssistantItem
-	// Recipients says who gets the data, by the names of the purposes for which people are told that before they agree.
+	// Recipients maps a purpose's name to the parties that receive the data. Users see them before they
+	// consent.
 	Recipients map[string][]string
-	// Areas is the operator's *geo.Map; nil: the one that is built in. The kernel does not import that package, so
-	// that its clients need no C compiler.
+	// Areas is the operator's *geo.Map, or nil for the built-in map. It is untyped so that importing the
+	// kernel does not require cgo.
 	Areas any
-	// ClockSpeed is how much faster than real time the clock of a development server runs; 0: it does not.
+	// ClockSpeed is the factor by which a development server's clock is accelerated. Zero means real time.
 	ClockSpeed uint16
 
-	values [maxPolicyKeys]int64 // by the number of a key
+	values [maxPolicyKeys]int64 // indexed by key number
 }
 
 // Policy implements Provider.
@@ -72,7 +70,7 @@ type Int uint8
 // Of returns the value for a tenant.
 func (k Int) Of(g Provider) int { return int(g.Policy().values[k]) }
 
-// Set changes a Policy that nobody has yet.
+// Set sets the value in a Policy that is not yet in use.
 func (k Int) Set(p *Policy, value int) { p.values[k] = int64(value) }
 
 // Duration is a key with a duration value.
@@ -81,7 +79,7 @@ type Duration uint8
 // Of returns the value for a tenant.
 func (k Duration) Of(g Provider) time.Duration { return time.Duration(g.Policy().values[k]) }
 
-// Set changes a Policy that nobody has yet.
+// Set sets the value in a Policy that is not yet in use.
 func (k Duration) Set(p *Policy, value time.Duration) { p.values[k] = int64(value) }
 
 // Bool is a key with a boolean value.
@@ -90,45 +88,43 @@ type Bool uint8
 // Of returns the value for a tenant.
 func (k Bool) Of(g Provider) bool { return g.Policy().values[k] != 0 }
 
-// Set changes a Policy that nobody has yet.
+// Set sets the value in a Policy that is not yet in use.
 func (k Bool) Set(p *Policy, value bool) { p.values[k] = toNumber(value) }
 
 // A Setting describes a key.
 type Setting[T int | time.Duration | bool] struct {
-	// About is for operators. It continues a sentence that begins with the name of the key,
-	// and says where the usual value comes from: from the published limits of Telegram
-	// (limits.tginfo.me, core.telegram.org/bots/api) or Easemob
-	// (doc.easemob.com/product/limitation), or from our own reasons.
+	// About describes the key to operators. It continues a sentence whose subject is the key's name, such
+	// as "limits the number of pins". It should also explain the default, which may come from the
+	// published limits of Telegram (limits.tginfo.me, core.telegram.org/bots/api) or Easemob
+	// (doc.easemob.com/product/limitation).
 	About string
-	// Unit is what a number counts: "messages", "bytes".
+	// Unit is the unit of an integer, such as "messages" or "bytes".
 	Unit string
-	// Min and Max bound a number or a duration in every profile. Least protects a promise
-	// of the protocol; Max protects the server's memory and other tenants from mistakes in
-	// the configuration. If Max is Unlimited, the value may be, too.
+	// Min and Max are the allowed range in every profile. Min preserves protocol guarantees. Max protects
+	// the server's memory and other tenants from misconfiguration. The value can be Unlimited only if Max
+	// is.
 	Min, Max T
-	// Profiles has the values of profiles that differ from the usual one.
+	// Profiles overrides the default value for individual profiles.
 	Profiles map[string]T
-	// Promised has the smallest and the largest value that the privacy policies of profiles promise
-	// to their users.
+	// Promised narrows the range for a profile to the minimum and maximum stated in its privacy policy.
 	Promised map[string][2]T
-	// Check returns an error for values that are only invalid in some profiles, or together
-	// with the values of other keys.
+	// Check, if set, validates a value against the profile or other keys.
 	Check func(p *Policy, value T) error
-	// ServerSet means that the server sets the value, and not the configuration.
+	// ServerSet means that the server computes the value, so it cannot be configured.
 	ServerSet bool
 }
 
-// NewInt declares a number. It must be a package variable, like a table.
+// NewInt declares an integer key. Call it only to initialize a package variable.
 func NewInt(name string, defaultValue int, s Setting[int]) Int {
 	return Int(declare(name, defaultValue, s))
 }
 
-// NewDuration declares a duration.
+// NewDuration is like NewInt for a duration key.
 func NewDuration(name string, defaultValue time.Duration, s Setting[time.Duration]) Duration {
 	return Duration(declare(name, defaultValue, s))
 }
 
-// NewBool declares a boolean.
+// NewBool is like NewInt for a boolean key.
 func NewBool(name string, defaultValue bool, s Setting[bool]) Bool {
 	return Bool(declare(name, defaultValue, s))
 }
@@ -137,10 +133,10 @@ func NewBool(name string, defaultValue bool, s Setting[bool]) Bool {
 // its documentation.
 type Key struct {
 	Name      string // in snake case
-	Unit      string // what a number counts
-	About     string // what it is for, to be read after the name
-	Owner     string // the package that declares it, as "actors/feature/pins"
-	ServerSet bool   // the server sets it, and not the configuration
+	Unit      string // see Setting.Unit
+	About     string // see Setting.About
+	Owner     string // the declaring package, such as "actors/feature/pins"
+	ServerSet bool   // see Setting.ServerSet
 
 	number                           uint8
 	kind                             any // the zero value of its type
@@ -192,11 +188,11 @@ func toNumber(value any) int64 {
 		}
 		return 0
 	default:
-		panic(fmt.Sprintf("entity: a policy has no %T", value))
+		panic(fmt.Sprintf("policy: unsupported value type %T", value))
 	}
 }
 
-// validate returns what is wrong with the key's value in a policy.
+// validate returns an error if the key's value in p is invalid.
 func (k *Key) validate(p *Policy) error {
 	n := p.values[k.number]
 	unlimited := k.unlimited() && n == int64(Unlimited)
@@ -212,7 +208,7 @@ func (k *Key) validate(p *Policy) error {
 	return nil
 }
 
-// exceeds reports whether a value is larger than another one.
+// exceeds reports whether n is greater than maxValue, treating Unlimited as infinite.
 func (k *Key) exceeds(n, maxValue int64) bool {
 	if !k.IsDuration() || n >= 0 && maxValue >= 0 {
 		return n > maxValue
@@ -241,11 +237,10 @@ func (k *Key) format(n int64) string {
 	return time.Duration(n).String()
 }
 
-// policyKeys has declared keys, indexed by their numbers.
+// policyKeys is a list of declared keys, indexed by number.
 type policyKeys []*Key
 
-// allKeys has the keys of all packages of the program. It does not change after their
-// initialization.
+// allKeys holds every declared key. It is written only during package initialization.
 var allKeys policyKeys
 
 func declare[T int | time.Duration | bool](name string, defaultValue T, s Setting[T]) uint8 {
@@ -288,7 +283,7 @@ func Keys() []*Key {
 	return slices.SortedStableFunc(slices.Values(allKeys), func(a, b *Key) int { return cmp.Compare(a.Owner, b.Owner) })
 }
 
-// KeyOf returns the key with a name, or nil.
+// KeyOf returns the named key, or nil.
 func KeyOf(name string) *Key {
 	for _, k := range allKeys {
 		if k.Name == name {
@@ -337,6 +332,6 @@ func (p *Policy) Assistant(userID string) *pb.AssistantItem {
 // configuration.
 type PushProviders struct {
 	FCM, APNs, Webhook bool
-	// PlainHTTP allows endpoints of Web Push without TLS.
+	// PlainHTTP allows Web Push endpoints without TLS.
 	PlainHTTP bool
 }

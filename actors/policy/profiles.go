@@ -25,7 +25,7 @@ var snakeCase = regexp.MustCompile(`^[a-z0-9]+(_[a-z0-9]+)*$`)
 func (keys policyKeys) check() error {
 	var errs []error
 	if len(keys) > maxPolicyKeys {
-		return fmt.Errorf("there are %d policy keys; there can be %d", len(keys), maxPolicyKeys)
+		return fmt.Errorf("there are %d policy keys; the limit is %d", len(keys), maxPolicyKeys)
 	}
 	owners := map[string]string{}
 	for _, k := range keys {
@@ -49,12 +49,12 @@ func (k *Key) checkDeclaration() error {
 	_, isCount := k.kind.(int)
 	for _, profile := range slices.Concat(slices.Sorted(maps.Keys(k.profiles)), slices.Sorted(maps.Keys(k.promised))) {
 		if !slices.Contains(profiles, profile) {
-			return fmt.Errorf("the policy key %s of %s has a value in %q, which is no profile", k.Name, k.Owner, profile)
+			return fmt.Errorf("the policy key %s of %s has a value in %q, which is not a profile", k.Name, k.Owner, profile)
 		}
 	}
 	switch {
 	case !snakeCase.MatchString(k.Name):
-		return fmt.Errorf("the policy key %q of %s must be words in lower case with _ between them", k.Name, k.Owner)
+		return fmt.Errorf("the policy key %q of %s must be in snake case", k.Name, k.Owner)
 	case k.About == "":
 		return fmt.Errorf("the policy key %s of %s has no About, which tells operators what it is for", k.Name, k.Owner)
 	case isCount && k.Unit == "":

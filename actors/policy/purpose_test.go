@@ -13,9 +13,9 @@ func TestDeclarations_RejectInvalidPurpose(t *testing.T) {
 	}{
 		{Purpose{"location", 1, "to find places", nil}, ""},
 		{good, "contacts is declared twice"},
-		{Purpose{"myPlaces", 1, "to find places", nil}, `"myPlaces" must be words in lower case`},
+		{Purpose{"myPlaces", 1, "to find places", nil}, `"myPlaces" must be in snake case`},
 		{Purpose{"location", 0, "to find places", nil}, "location needs a version"},
-		{Purpose{"location", 1, "places", nil}, `a text "to …"`},
+		{Purpose{"location", 1, "places", nil}, `starts with "to "`},
 	} {
 		err := purposes{good, c.purpose}.check()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -2,16 +2,16 @@ package policy
 
 import "time"
 
-// Terms are the versions of the texts that the users of a tenant accept, the oldest first.
+// Terms lists the versions of a tenant's terms of service, oldest first.
 type Terms []TermsVersion
 
 // A TermsVersion is one version of the terms.
 type TermsVersion struct {
 	Number uint32
-	From   time.Time // it applies from then on, until the next version does
-	// Material means that people who have accepted an earlier version have to accept this one.
+	From   time.Time // when the version takes effect
+	// Material means that users who accepted an earlier version must also accept this one.
 	Material bool
-	Texts    []TermsText // the first is for people whose language is missing
+	Texts    []TermsText // one per language; the first is the fallback
 }
 
 // A TermsText is the text of a version in one language, in Markdown.
@@ -43,8 +43,8 @@ func (t *Terms) Version(number uint32) *TermsVersion {
 	return nil
 }
 
-// Required reports whether somebody who has accepted a version (0: none) has to accept the
-// current one.
+// Required reports whether a user must accept the current version. accepted is the last version that they
+// accepted, or 0.
 func (t *Terms) Required(accepted uint32, now time.Time) bool {
 	current := t.Current(now)
 	if current == nil || accepted >= current.Number {

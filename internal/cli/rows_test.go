@@ -83,7 +83,7 @@ func TestRows_RejectsInvalidArguments(t *testing.T) {
 		{"no number", RowsCmd{Entity: "c:ann"}, `"c:ann" is invalid; use u:`},
 		{"no kind", RowsCmd{Entity: "1/PLANET/3"}, `"1/PLANET/3" is invalid; use u:`},
 		{"no tenant", RowsCmd{Entity: "u:ann", Tenant: "moon"}, "the store has demo"},
-		{"no table", RowsCmd{Entity: "u:ann", Table: "Moon"}, "there is no table Moon; there are Log, StoredReply,"},
+		{"no table", RowsCmd{Entity: "u:ann", Table: "Moon"}, "unknown table Moon; available tables: Log, StoredReply,"},
 		{"no place", RowsCmd{Entity: "u:ann", After: "there"}, `--after "there" is invalid`},
 	} {
 		c.cmd.Dir = dir

@@ -1,32 +1,32 @@
 package entitytest
 
-// The acts of a program, one function for each.
+// This file has a constructor for each Act. The comments describe what the act does when it runs.
 
-// Set makes the count of a key n.
+// Set sets a key's count to n.
 func Set(key string, n int64) *Act { return &Act{What: &Act_Put{&Put{Key: key, N: n}}} }
 
 // Drop deletes the count of a key.
 func Drop(key string) *Act { return &Act{What: &Act_Delete{key}} }
 
-// Add adds 1 to the count of a key and replies it.
+// Add adds 1 to the count of a key and returns it.
 func Add(key string) *Act { return &Act{What: &Act_Add{key}} }
 
-// Get replies the count of a key.
+// Get returns the count of a key.
 func Get(key string) *Act { return &Act{What: &Act_Get{key}} }
 
-// Scan replies the counts of the keys with a prefix, in order.
+// Scan returns the counts of the keys with a prefix, in order.
 func Scan(prefix string) *Act { return &Act{What: &Act_Scan{prefix}} }
 
-// Sum replies the sum of all counts.
+// Sum returns the sum of all counts.
 func Sum() *Act { return &Act{What: &Act_Sum{true}} }
 
-// Say emits a history event and replies its seq.
+// Say emits a history event and returns its seq.
 func Say(text string) *Act { return &Act{What: &Act_Say{text}} }
 
-// Note emits a change about a Said and replies its seq.
+// Note emits a change about a Said and returns its seq.
 func Note(seq uint64) *Act { return &Act{What: &Act_Note{seq}} }
 
-// Signal signals.
+// Signal sends a Pinged signal.
 func Signal(text string) *Act { return &Act{What: &Act_Signal{text}} }
 
 // Revise rewrites a Said.
@@ -34,10 +34,10 @@ func Revise(seq uint64, text string) *Act {
 	return &Act{What: &Act_Rewrite{&Rewrite{Seq: seq, Text: text}}}
 }
 
-// ReviseAsNote rewrites a Said by a Noted, which is a bug.
+// ReviseAsNote rewrites a Said as a Noted, which is a bug.
 func ReviseAsNote(seq uint64) *Act { return &Act{What: &Act_RewriteAsNote{seq}} }
 
-// Quote replies what a Said says.
+// Quote returns the text of the Said at seq.
 func Quote(seq uint64) *Act { return &Act{What: &Act_Quote{seq}} }
 
 // To tells another counter of the tenant to run a program.
@@ -45,10 +45,10 @@ func To(counter uint64, acts ...*Act) *Act {
 	return &Act{What: &Act_Tell{&Tell{CounterId: counter, Acts: acts}}}
 }
 
-// Panic panics.
+// Panic panics with the given message.
 func Panic(why string) *Act { return &Act{What: &Act_Panic{why}} }
 
-// Refuse refuses with a code.
+// Refuse fails the call with an error code.
 func Refuse(code uint32) *Act { return &Act{What: &Act_Refuse{code}} }
 
 // Read reads n rows.
@@ -57,17 +57,16 @@ func Read(n uint32) *Act { return &Act{What: &Act_Read{n}} }
 // Write writes n rows.
 func Write(n uint32) *Act { return &Act{What: &Act_Write{n}} }
 
-// Allow grants a user what they may read, and a number to sign by.
+// Allow sets a user's read scope and author number.
 func Allow(g *Grant) *Act { return &Act{What: &Act_Grant{g}} }
 
-// Now replies the time of the Step in unix milliseconds.
+// Now returns the time of the Step in unix milliseconds.
 func Now() *Act { return &Act{What: &Act_Now{true}} }
 
-// Mutate changes a frozen row, which is a bug.
+// Mutate modifies a cached row in place, which is a bug.
 func Mutate(key string) *Act { return &Act{What: &Act_Mutate{key}} }
 
-// Later has a program run at a time, in unix milliseconds; a timer of the same
-// key is replaced.
+// Later schedules a program for a time in Unix milliseconds, replacing any timer with the same key.
 func Later(key string, at int64, acts ...*Act) *Act {
 	return &Act{What: &Act_Later{&LaterRun{Key: key, At: at, Acts: acts}}}
 }
@@ -89,26 +88,25 @@ func GoOn(acts ...*Act) *Act { return &Act{What: &Act_GoOn{&Tell{Acts: acts}}} }
 // MarkRow puts a row with a revision.
 func MarkRow(key string) *Act { return &Act{What: &Act_Mark{key}} }
 
-// Recall replies the revision of a row, as it is seen.
+// Recall returns the visible revision of a Mark row.
 func Recall(key string) *Act { return &Act{What: &Act_Recall{key}} }
 
-// Ask replies the sum of another counter.
+// Ask returns the sum of another counter.
 func Ask(counter uint64) *Act { return &Act{What: &Act_Ask{counter}} }
 
-// AskMany replies the sums of other counters, which it asks at once; 0 for one that
-// refuses.
+// AskMany returns the sums of other counters using AskAll, with 0 for an error.
 func AskMany(counters ...uint64) *Act {
 	return &Act{What: &Act_AskMany{&AskedMany{CounterIds: counters}}}
 }
 
-// Judge replies what somebody outside thinks of a word.
+// Judge returns an external server's verdict on a word.
 func Judge(word string) *Act { return &Act{What: &Act_Judge{word}} }
 
-// Last emits the last event that ann hears.
+// Last emits the last event that ann receives.
 func Last(text string) *Act { return &Act{What: &Act_Last{text}} }
 
 // Whisper signals to ann only.
 func Whisper(text string) *Act { return &Act{What: &Act_Whisper{text}} }
 
-// Log replies the seqs of the log.
+// Log returns the seqs of the log.
 func Log() *Act { return &Act{What: &Act_Log{true}} }

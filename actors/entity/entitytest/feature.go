@@ -15,7 +15,7 @@ import (
 // Package is the proto package of the feature, for entity.NewIn.
 const Package = "kith.test"
 
-// Faulty is the proto package of a service that is full of mistakes.
+// Faulty is the proto package of a deliberately invalid service.
 const Faulty = "kith.faulty"
 
 var (
@@ -27,8 +27,8 @@ var (
 	audience *entity.Derived[*entity.Audience]
 )
 
-// The messages of this package are not ready when its variables are made, so
-// the tables come after: a feature, whose messages are in pb, needs no init.
+// The tables are created in init, because this package's proto descriptors are not ready during variable
+// initialization. Features whose messages are in pb do not need this.
 func init() {
 	counts, grants, signers = entity.TableBy[CountKey](), entity.TableBy[GrantKey](), entity.TableBy[SignerKey]()
 	marks = entity.TableBy[MarkKey]()
@@ -48,8 +48,7 @@ func init() {
 	})
 }
 
-// Feature returns the feature, whose logs everybody reads but for whom a Grant
-// says less.
+// Feature returns the Counters feature. Any user can read its logs, unless a Grant restricts them.
 func Feature() entity.Feature {
 	rules := entity.KindRules{ReadScope: readScope, Author: author, Name: name, Audience: audience.Of}
 	people := rules
@@ -83,7 +82,7 @@ func Feature() entity.Feature {
 	}}
 }
 
-// Registry returns a registry of the feature and of others beside it.
+// Registry returns a registry with the Counters feature and any additional features.
 func Registry(others ...entity.Feature) (*entity.Registry, error) {
 	return entity.NewIn(Package, append([]entity.Feature{Feature()}, others...)...)
 }
@@ -122,7 +121,6 @@ func name(v entity.Viewer, number uint32) string {
 	return s.GetUserId()
 }
 
-// look answers a query.
 func look(v *entity.View, r *LookRequest) (*LookResponse, error) {
 	reply := &DoResponse{}
 	for _, a := range r.Acts {
@@ -144,7 +142,6 @@ func look(v *entity.View, r *LookRequest) (*LookResponse, error) {
 	return out, nil
 }
 
-// run runs a program.
 func run(tx *entity.Tx, acts []*Act) (*DoResponse, error) {
 	reply := &DoResponse{}
 	for _, a := range acts {
@@ -254,8 +251,7 @@ func write(tx *entity.Tx, a *Act, reply *DoResponse) error {
 	return nil
 }
 
-// later runs one act of a command that has to do with what comes after it, or with
-// what was there before.
+// later runs the acts that write does not handle, such as timers and range deletes.
 func later(tx *entity.Tx, a *Act, reply *DoResponse) error {
 	number := func(n uint64) { reply.Numbers = append(reply.Numbers, n) }
 	key := func(s string) entity.Key { return entity.Key(nil).Str(s) }

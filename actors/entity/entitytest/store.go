@@ -9,16 +9,15 @@ import (
 	"kith/actors/entity"
 )
 
-// A Store keeps rows in memory: what package storage does, without a disk. The
-// zero Store is empty. What a Snapshot shows never changes.
+// A Store is an in-memory replacement for package storage. The zero value is an empty store. Snapshots are
+// immutable.
 type Store struct {
 	mu   sync.Mutex // guards root
 	root *node
 
-	// Synced, if set, is called with each group before its commit is over:
-	// where an fsync would be. An error fails the commit.
+	// Synced, if set, is called in place of each commit's fsync. An error fails the commit.
 	Synced func(group []entity.Write) error
-	// Full is what Low says.
+	// Full is the value that Low returns.
 	Full bool
 }
 
@@ -58,7 +57,7 @@ func (s *Store) Commit(group []entity.Write) error {
 // Snapshot implements host.Storage.
 func (s *Store) Snapshot() entity.Snapshot { return s.Rows() }
 
-// Rows is the store as it is now.
+// Rows returns a snapshot of the store.
 func (s *Store) Rows() Rows {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +70,7 @@ func (s *Store) Incarnation() uint64 { return 1 }
 // Low implements host.Storage.
 func (s *Store) Low() bool { return s.Full }
 
-// Rows is a store as it was at one moment.
+// Rows is a snapshot of a Store.
 type Rows struct{ root *node }
 
 // Get implements entity.Reader.
@@ -89,8 +88,7 @@ func (r Rows) Get(key []byte) ([]byte, bool, error) {
 	return nil, false, nil
 }
 
-// Scan implements entity.Reader. What it yields is overwritten afterwards, as a
-// real store does.
+// Scan implements entity.Reader. Like the real store, it reuses the key and value buffers.
 func (r Rows) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	var k, v []byte
 	r.root.scan(lower, upper, reverse, func(key, val []byte) bool {
@@ -141,7 +139,7 @@ func (n *node) scan(lower, upper []byte, reverse bool, yield func(key, val []byt
 	return !toSecond || second.scan(lower, upper, reverse, yield)
 }
 
-// with is the tree with a row put.
+// with returns a copy of the tree with row inserted or replaced.
 func (n *node) with(row *node) *node {
 	if n == nil {
 		return row
@@ -163,8 +161,7 @@ func (n *node) with(row *node) *node {
 	return &c
 }
 
-// split parts a tree into what is below a key that it does not have, and what
-// is above.
+// split returns the subtrees below and above key, which must not be in the tree.
 func (n *node) split(key []byte) (below, above *node) {
 	if n == nil {
 		return nil, nil
@@ -178,7 +175,7 @@ func (n *node) split(key []byte) (below, above *node) {
 	return &c, above
 }
 
-// without is the tree without a key.
+// without returns a copy of the tree with key removed.
 func (n *node) without(key []byte) *node {
 	if n == nil {
 		return nil
@@ -195,7 +192,7 @@ func (n *node) without(key []byte) *node {
 	return &c
 }
 
-// join is the tree of two, all of one before all of the other.
+// join merges two trees. Every key in left must sort before every key in right.
 func join(left, right *node) *node {
 	switch {
 	case left == nil:
