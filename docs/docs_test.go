@@ -127,16 +127,16 @@ func TestReference_ListsOnlyOwnEffects(t *testing.T) {
 func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Tribes.Create.md", "the same or a similar name", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
-	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
-	says(t, s, "/docs/Meetups.Create.md", "this time is in the past", "`MessageSent`", "!AnswerPending", "!a poster")
+	says(t, s, "/docs/Posts.List.md", "!comments_closed", "!cannot …")
+	says(t, s, "/docs/Meetups.Create.md", "this time is in the past", "`MessageSent`", "!AnswerPending", "!poster")
 	says(t, s, "/docs/Rooms.Send.md", "!AnswerEnded")
 	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerPending`")
 }
 
 func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 	s := example("dev")
-	says(t, s, "/docs/Todos.Add.md", "Adds a todo", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
-	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "the message cannot be empty")
+	says(t, s, "/docs/Todos.Add.md", "Adds a todo", "`TodoAdded`", "at most 50 open todos", "from 1 to 200 bytes")
+	says(t, s, "/docs/Messages.Send.md", "must be the seq of a todo", "the message cannot be empty")
 	says(t, s, openAPIPath, "/v1/Todos.Add", "ExampleTodosTodoAddedEvent")
 	s.Registry = must(entity.New(feature.All...))
 	says(t, s, "/docs/Messages.Send.md", "!todo")

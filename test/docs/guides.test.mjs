@@ -53,7 +53,7 @@ async function followGuide(reader, server) {
       return page;
     }),
   );
-  await enters(dan, 'Write to', 'eve');
+  await enters(dan, 'User ID', 'eve');
   await enters(dan, 'Message', '<b>hello');
   const row = eve.getByRole('button', { name: /^dan/ });
   await until(['1'], () => row.locator('mark').allTextContents());
@@ -196,7 +196,7 @@ test('a back end signs tokens, manages a group with a key, and fetches a file as
   assert.equal(await runs(`${code.file}cat file`), 'hello');
   assert.match(
     await runs(`curl -s "http://${defaultAddress}/v1/files/$REF" -H "Authorization: Bearer $KEY"`),
-    /needs a key with the scope moderate/,
+    /requires a key with the moderate scope/,
   ); // Without a user, a key gets only what was reported.
 });
 
@@ -306,8 +306,21 @@ test('the function for sync brings a device up to date', async (reader) => {
   await has();
 });
 
+test('the error helpers parse and translate server errors, and pass SDK errors through', async (reader) => {
+  for (const { name, code } of await codeBlocks('requests')) if (name === 'errors.mjs') await reader.adds(name, code);
+  const { parseError, translate } = await import(`${reader.dir}/errors.mjs`);
+  const ann = await new Fixture().apiUser('Ann');
+  const client = (await community(reader, shared.server.port)).connect(ann.token);
+  const group = await client.call('Groups.Create', { request_id: '1', name: 'Club' });
+  const content = { text: { text: 'a'.repeat(10_000) } };
+  const error = await client.call('Messages.Send', { ...group, content }).catch(parseError);
+  assert.equal(error.reason, 'message_too_long');
+  assert.match(translate(error), /más de \d+ caracteres/);
+  assert.equal(translate(parseError({ code: 1, message: 'timeout' })), 'timeout');
+});
+
 test('the types can be installed from the server, and find a mistake', async (reader) => {
-  const [install, typed] = await codeBlocks('requests');
+  const [install, typed] = (await codeBlocks('requests')).filter((b) => ['install', 'typed.ts'].includes(b.name));
   await reader.adds('package.json', '{"type": "module"}');
   await reader.runs(install.code.replace(defaultAddress, address()));
   await reader.adds(

@@ -26,7 +26,7 @@ type AddRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Text           string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // Up to 200 bytes.
+	Text           string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // The todo's text, from 1 to 200 bytes.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -84,7 +84,7 @@ func (x *AddRequest) GetText() string {
 
 type AddResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Names it from now on.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The ID of the new todo. Pass it to Finish.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,7 +362,8 @@ func (x *Item) GetText() string {
 	return ""
 }
 
-// TodoAdded has the seq that names what is to be done; List shows it.
+// TodoAdded is sent when a member adds a todo. The event's seq is the todo's ID. Call Todos.List for the
+// text.
 type TodoAdded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -399,7 +400,7 @@ func (*TodoAdded) Descriptor() ([]byte, []int) {
 	return file_docs_example_todos_todospb_todos_proto_rawDescGZIP(), []int{7}
 }
 
-// TodoFinished is sent when a todo was taken off the list.
+// TodoFinished is sent when a member finishes a todo.
 type TodoFinished struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -447,7 +448,7 @@ func (x *TodoFinished) GetSeq() uint64 {
 type Todo struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Member        uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // Who added it.
+	Member        uint32                 `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"` // The member number of the todo's author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
