@@ -27,7 +27,7 @@ func (r *Report) Figures() (all result.Figures) {
 		return append(all, slices.DeleteFunc(slices.Clone(r.More), func(f result.Figure) bool { return !f.Fault })...)
 	}
 	if r.Rate != nil {
-		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).AsHeadline("messages"),
+		all.Row("throughput", result.Gain("rate", "messages", *r.Rate, result.PerSecond).AsHeadline("messages"),
 			result.Gain("delivery_rate", "deliveries", r.deliveries, result.PerSecond))
 	}
 	if r.Details != nil {

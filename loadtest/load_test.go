@@ -261,11 +261,11 @@ func TestLoad_RejectsImpossiblePlans(t *testing.T) {
 		says string
 	}{
 		{Direct, Plan{Users: 3, Size: 128, InFlight: 1}, "cannot form pairs"},
-		{Direct, Plan{Users: 2, Size: oracle.MinTextBytes - 1, InFlight: 1}, "a message cannot have"},
-		{Direct, Plan{Users: 2, Size: MaxSize + 1, InFlight: 1}, "a message cannot have"},
+		{Direct, Plan{Users: 2, Size: oracle.MinTextBytes - 1, InFlight: 1}, "invalid message size"},
+		{Direct, Plan{Users: 2, Size: MaxSize + 1, InFlight: 1}, "invalid message size"},
 		{Direct, Plan{Users: MaxConnections + 2, Size: 128, InFlight: 1}, "descriptors"},
-		{Group, Plan{Members: 1, Senders: 1, Size: 128, InFlight: 1}, "two members"},
-		{Group, Plan{Members: 5, Senders: 6, Size: 128, InFlight: 1}, "at most all"},
+		{Group, Plan{Members: 1, Senders: 1, Size: 128, InFlight: 1}, "--members must be at least 2"},
+		{Group, Plan{Members: 5, Senders: 6, Size: 128, InFlight: 1}, "--senders between 1 and --members"},
 		{Idle, Plan{Connections: MaxConnections + 1, Size: 128}, "descriptors"},
 		{Idle, Plan{Connections: 2, Size: 128}, "too few"},
 	} {
@@ -355,7 +355,7 @@ func TestSpawn_CleansUp(t *testing.T) {
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho no\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Spawn(t.Context(), program, dir, 1, false, false); err == nil || !strings.Contains(err.Error(), "ready") {
+	if _, err := Spawn(t.Context(), program, dir, 1, false, false); err == nil || !strings.Contains(err.Error(), "no readiness message") {
 		t.Errorf("err = %v", err)
 	}
 	left, err := filepath.Glob(filepath.Join(dir, "kith-load-*"))

@@ -89,7 +89,7 @@ func TestOpenLoop_ReportsLateness(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Schedule.Kept || !strings.Contains(strings.Join(r.Warnings, " "), "could not keep its schedule") {
+	if r.Schedule.Kept || !strings.Contains(strings.Join(r.Warnings, " "), "fell behind schedule") {
 		t.Errorf("%+v, warnings = %q; want one", r.Schedule, r.Warnings)
 	}
 }

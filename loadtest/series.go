@@ -218,7 +218,8 @@ func (t *traffic) sample(r *Recorder, l *load) {
 	t.at, t.counts = now, counts
 }
 
-// followAlone records only the messages of a load, for a process that is one of several. The function that it returns ends that.
+// followAlone records only throughput and latency, for use in a worker. The returned function stops
+// recording and returns the series.
 func (l *load) followAlone() (end func() []result.Series) {
 	r := &Recorder{}
 	r.follow(l)
@@ -226,8 +227,9 @@ func (l *load) followAlone() (end func() []result.Series) {
 	return r.end
 }
 
-// join adds the series of several processes that have begun at the same time, for the seconds that all have seen. Rates add up.
-// Percentiles do not, so they are those of the slowest process; a histogram for each second and process would be megabytes a minute.
+// join merges the series of workers that started at the same time, keeping the seconds that every worker
+// sampled. Rates are summed. Percentiles use the slowest worker's value, because exact merging would need
+// megabytes of histograms per minute.
 func (r *Recorder) join(began time.Time, parts [][]result.Series) {
 	if r == nil {
 		return
@@ -264,13 +266,13 @@ func (r *Recorder) join(began time.Time, parts [][]result.Series) {
 	}
 }
 
-// summary returns the figures that come from series, about the time between those of their points that lie in the measurement.
+// summary computes fsync, GC and queue metrics from the samples within the measurement phase.
 func summary(r result.Record) (all result.Figures) {
 	measured := func(from, to float64) bool {
 		return slices.ContainsFunc(r.Phases, func(p result.Phase) bool { return p.Name == result.Measuring && p.From <= from && to <= p.To })
 	}
 	sums, weights, most, fsyncsAt := map[string]float64{}, map[string]float64{}, math.Inf(-1), map[float64]float64{}
-	for _, s := range r.Series { // The fsyncs come before their time.
+	for _, s := range r.Series { // fsync_rate precedes fsync_time, which is weighted by it.
 		for i, p := range s.Points {
 			if i == 0 || !measured(s.Points[i-1][0], p[0]) {
 				continue
@@ -290,8 +292,8 @@ func summary(r result.Record) (all result.Figures) {
 	mean := func(name, label string, unit result.Unit) result.Figure {
 		return result.Fact(name, label, sums[name]/weights[name], unit)
 	}
-	all.Row("fsyncs", mean("fsync_time", "mean time", result.Milliseconds))
-	all.Row("garbage", mean("gc_rate", "collections", result.PerSecond), mean("gc_pause", "pauses in a second", result.Milliseconds))
-	all.Row("calls waiting", result.Fact("most_calls_waiting", "at most", most, result.Things))
+	all.Row("fsyncs", mean("fsync_time", "mean latency", result.Milliseconds))
+	all.Row("GC", mean("gc_rate", "collections", result.PerSecond), mean("gc_pause", "pause time per second", result.Milliseconds))
+	all.Row("queued calls", result.Fact("most_calls_waiting", "peak", most, result.Things))
 	return all
 }

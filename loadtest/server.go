@@ -19,49 +19,47 @@ import (
 	"kith/gateway/httpapi"
 )
 
-// A Server is the server to measure.
+// A Server describes the server under test.
 type Server struct {
-	// Address is where users connect: host:port.
+	// Address is the host:port that clients connect to.
 	Address string
-	// TLS says that connections to Address use TLS.
+	// TLS enables TLS for connections to Address.
 	TLS bool
-	// URL is the WebSocket address for reading the history.
+	// URL is the WebSocket URL used for setup calls and history verification.
 	URL string
-	// HTTP is the address for files, such as "http://127.0.0.1:8000".
+	// HTTP is the base URL for file transfers, such as "http://127.0.0.1:8000".
 	HTTP string
-	// Internal is the URL of the internal listener. It is empty if there is none, or if
-	// it may not be used.
+	// Internal is the URL of the internal listener, or empty if it is unavailable.
 	Internal string
-	// DataDir is its data folder, whose owner may answer at Internal. It may be empty.
+	// DataDir is the server's data directory, if known. Its owner is trusted to run the internal listener.
 	DataDir string
-	// PID is the server's process if this program has started it. If it is 0, the usage
-	// comes from Internal.
+	// PID is the process ID of a spawned server. If it is 0, resource usage is read from Internal.
 	PID int
 	// Token issues a token for a user.
 	Token func(user string) (string, error)
-	// Restart restarts the server on the same store. It is nil if this program has not
-	// started the server.
+	// Restart restarts a spawned server with the same store. It is nil for external servers.
 	Restart func(context.Context) error
-	// Others are the other nodes of its cluster. Only direct, group and steady loads use them.
+	// Others lists the remaining nodes of the server's cluster.
 	Others []*Server
-	// Peer is nil for Kith. A server that has one needs only Address besides it.
+	// Peer is set for third-party servers, for which Address is the only other required field.
 	Peer Peer
-	// HelloAfter is how long people are silent after they have connected. Only a peer needs that.
+	// HelloAfter is the delay between connecting and sending the handshake. Only some third-party servers
+	// need it.
 	HelloAfter time.Duration
 
-	dial func(ctx context.Context, address string) (net.Conn, error) // for users; nil: dialTCP
+	dial func(ctx context.Context, address string) (net.Conn, error) // nil means dialTCP
 }
 
-// Usage is what a server has used since it was started.
+// Usage is a server's resource usage since it started.
 type Usage struct {
 	CPU    time.Duration
-	System time.Duration // the part of CPU in the kernel; 0 if unknown
+	System time.Duration // kernel share of CPU; 0 if unknown
 	RSS    uint64        // current memory in bytes
-	Fsyncs uint64        // of its log
+	Fsyncs uint64        // write-ahead log fsyncs
 }
 
-// Usage measures the server. If both are available, fsyncs come from the server itself
-// and everything else from the kernel.
+// Usage returns the server's resource usage. CPU and memory come from /proc if the PID is known, and from
+// the server's metrics otherwise.
 func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 	if s.Peer != nil {
 		return s.Peer.Usage()
@@ -82,19 +80,18 @@ func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 }
 
 const (
-	// maxPageBytes bounds a response of the internal listener. 64 MiB: all metrics have 1
-	// MB, profiles some MB.
+	// maxPageBytes limits responses from the internal listener. The metrics take about 1 MB and profiles a
+	// few MB.
 	maxPageBytes = 64 << 20
-	// askTimeout bounds a request to the internal listener, in addition to the time
-	// that the response takes to produce.
+	// askTimeout limits a request to the internal listener, excluding the expected profiling time.
 	askTimeout = 10 * time.Second
 )
 
-// Profile takes a profile of the server, of CPU for the given time or, if that is 0, of
-// memory, and saves it to a file.
+// Profile writes a CPU profile of duration d (at most 25 seconds) to file. If d is 0, it writes a heap
+// profile.
 func (s *Server) Profile(ctx context.Context, file string, d time.Duration) error {
 	if s.Internal == "" {
-		return errors.New("a profile needs the server's internal listener, whose address is not known")
+		return errors.New("profiling requires the address of the server's internal listener (--internal)")
 	}
 	what := "heap?gc=1"
 	if d > 0 {
@@ -107,12 +104,10 @@ func (s *Server) Profile(ctx context.Context, file string, d time.Duration) erro
 	return os.WriteFile(file, body, 0o600)
 }
 
-// maxProfile is the longest CPU profile: the internal listener closes a request after
-// 30 s.
+// maxProfile keeps CPU profiles within the internal listener's 30-second request timeout.
 const maxProfile = 25 * time.Second
 
-// page requests a page of the internal listener. making is how long the server needs to
-// produce it.
+// page fetches path from the internal listener. making extends the timeout for slow responses.
 func (s *Server) page(ctx context.Context, path string, making time.Duration) ([]byte, error) {
 	return s.request(ctx, http.MethodGet, path, nil, making)
 }
@@ -132,7 +127,7 @@ func (s *Server) request(ctx context.Context, method, path string, sent io.Reade
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	if body, err = io.ReadAll(io.LimitReader(resp.Body, maxPageBytes)); resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s: %.300s", url, resp.Status, bytes.TrimSpace(body))
+		return nil, fmt.Errorf("%s returned %s: %.300s", url, resp.Status, bytes.TrimSpace(body))
 	}
 	return body, err
 }
@@ -146,7 +141,8 @@ const (
 	metricFsyncs = "kith_storage_wal_fsync_seconds_count"
 )
 
-// briefMetrics has those of the process, the sockets, the host and the store, for a tenth of the CPU that all take.
+// briefMetrics returns only the process, socket, host and store metrics, at a tenth of the CPU cost of a
+// full scrape.
 const briefMetrics = "/metrics?brief"
 
 // scrape reads the usage of a server from its metrics.
@@ -158,17 +154,17 @@ func (s *Server) scrape(ctx context.Context) (u Usage, err error) {
 	}, err
 }
 
-// LiveBytes returns the size of the server's heap and stacks right after a collection, which a profile of the heap causes,
-// and all its memory. The server may be very busy.
+// LiveBytes forces a garbage collection by requesting a heap profile, then returns the server's live heap
+// plus stacks, and its RSS. It uses long timeouts because the server may be overloaded.
 func (s *Server) LiveBytes(ctx context.Context) (live float64, rss uint64, _ error) {
 	if _, err := s.page(ctx, "/debug/pprof/heap?gc=1", maxProfile); err != nil {
-		return 0, 0, fmt.Errorf("make the server collect its garbage: %w", err)
+		return 0, 0, fmt.Errorf("trigger garbage collection on the server: %w", err)
 	}
 	values, err := s.metrics(ctx, maxProfile, metricHeap, metricStacks, metricRSS)
 	return values[metricHeap] + values[metricStacks], uint64(values[metricRSS]), err
 }
 
-// metrics reads some metrics of a server, which must have them all.
+// metrics returns the named metrics, or an error if any is missing.
 func (s *Server) metrics(ctx context.Context, making time.Duration, names ...string) (map[string]float64, error) {
 	values, err := s.someMetrics(ctx, briefMetrics, making, names...)
 	if err == nil && len(values) < len(names) {
@@ -185,7 +181,7 @@ func (s *Server) metrics(ctx context.Context, making time.Duration, names ...str
 	return values, nil
 }
 
-// someMetrics reads those of them that a page has.
+// someMetrics returns the named metrics from page, omitting any that are missing.
 func (s *Server) someMetrics(ctx context.Context, page string, making time.Duration, names ...string) (map[string]float64, error) {
 	text, err := s.page(ctx, page, making)
 	if err != nil {
@@ -206,7 +202,7 @@ func (s *Server) someMetrics(ctx context.Context, page string, making time.Durat
 // platforms.
 const clockTick = 10 * time.Millisecond
 
-// process reads what the kernel reports about a process.
+// process reads a process's CPU time and RSS from /proc.
 func process(pid int) (u Usage, err error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -246,7 +242,8 @@ func (s *Server) version(ctx context.Context) (v httpapi.Build, err error) {
 	return v, nil
 }
 
-// OwnUsage returns the usage of this process. Its CPU time is more exact than that in /proc.
+// OwnUsage returns this process's resource usage. CPU time comes from getrusage, which is more precise
+// than /proc.
 func OwnUsage() (Usage, error) {
 	var exact syscall.Rusage
 	u, err := process(os.Getpid())

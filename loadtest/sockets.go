@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	// million is the number of sockets for which a report says what a machine needs.
+	// million is the connection count that the report extrapolates to.
 	million = 1_000_000
-	// fewestToCompute is how many sockets a node must hold for that. With fewer, the growth of its memory is mostly chance.
+	// fewestToCompute is the minimum number of sockets per node for extrapolation. Below it, memory growth
+	// is mostly noise.
 	fewestToCompute = 5000
-	// connectedAtOnce is how many users each process connects for one order, after which the progress is shown.
+	// connectedAtOnce is the number of users that a worker connects per command.
 	connectedAtOnce = 1000
 	// metricSessions counts the sessions of a node.
 	metricSessions = "kith_gateway_sessions"
@@ -29,8 +30,9 @@ type socketSnapshot struct {
 	sockets int
 }
 
-// Hold is Idle for several processes, and for several nodes behind the first one's address. It also measures the kernel's memory, and for
-// the plan's duration the CPU time of silence. Then a sample of the users proves that their sockets still get messages.
+// Hold runs the Idle workload across several processes, against one server or several nodes that share its
+// address. It also measures kernel memory and, for Plan.Duration, idle CPU. Finally, a sample of users
+// exchanges messages to verify that the sockets still work.
 func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Connections < firstPart*len(all) {
 		return nil, exit.Errorf(exit.Usage, "%d connections are too few for %d processes", p.Connections, len(all))
@@ -60,7 +62,7 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if err := c.collectVerdict(ctx, r); err != nil {
 		return r, err
 	}
-	r.Checked = append(r.Checked, fmt.Sprintf("No connection ended. In the end %d of them, from the oldest to the newest, each sent and got a message.", r.Delivered))
+	r.Checked = append(r.Checked, fmt.Sprintf("No connection was dropped. At the end, %d connections, sampled from oldest to newest, each sent and received a message.", r.Delivered))
 	if p.Profile != "" {
 		err = s.Profile(ctx, p.Profile, 0)
 	}
@@ -73,15 +75,15 @@ func (all Processes) registerUsers(ctx context.Context, s *Server, p Plan) error
 	if err != nil {
 		return err
 	}
-	_, err = c.connect(ctx, "introducing", 0, math.MaxInt)
+	_, err = c.connect(ctx, "creating users", 0, math.MaxInt)
 	if c.Close(); err != nil {
 		return err
 	}
 	return s.Restart(ctx)
 }
 
-// connect has each process connect its users with numbers in a range, as far as it has them. It returns how many are then connected in all.
-// They take turns: many processes at once would be a storm, which is another load.
+// connect tells each worker to connect its users with indexes in [from, to), and returns the total number
+// connected. Workers take turns to avoid a connection storm.
 func (l *leader) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
 	total, n := l.plan.Connections, l.Size()
 	has := func(i, upTo int) int { return min(upTo, part(total, i+1, n)-part(total, i, n)) }
@@ -103,7 +105,7 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 	return connected, nil
 }
 
-// hold connects all users and measures.
+// hold ramps up all connections and measures their memory and idle CPU.
 func (l *leader) hold(ctx context.Context) (*Report, error) {
 	first := l.plan.Connections / l.Size() / firstPart
 	few, err := l.connectAndMeasure(ctx, 0, first)
@@ -134,13 +136,13 @@ func (l *leader) hold(ctx context.Context) (*Report, error) {
 
 // connectAndMeasure connects users, waits until the server is idle, and measures.
 func (l *leader) connectAndMeasure(ctx context.Context, from, to int) (h socketSnapshot, err error) {
-	if h.sockets, err = l.connect(ctx, "connecting", from, to); err == nil {
+	if h.sockets, err = l.connect(ctx, "ramping up", from, to); err == nil {
 		h.snapshot, err = l.stay(ctx, "waiting", l.plan.Warmup)
 	}
 	return h, err
 }
 
-// stay keeps the connections for a while, and returns the server's usage.
+// stay holds the connections open for d and returns the server's usage.
 func (l *leader) stay(ctx context.Context, what string, d time.Duration) (snapshot, error) {
 	shown := l.plan.Progress.Running(what, d, nil)
 	for end := time.Now().Add(d); time.Now().Before(end); shown() {
@@ -151,7 +153,7 @@ func (l *leader) stay(ctx context.Context, what string, d time.Duration) (snapsh
 	return l.snapshotAt(ctx, what, time.Time{})
 }
 
-// countSessions adds what the nodes themselves say that they hold.
+// countSessions adds the session counts that the nodes report.
 func (l *leader) countSessions(ctx context.Context, r *Report) error {
 	r.More.Row("sockets", result.Gain("sockets", "signed in", float64(l.plan.Connections), result.Things).AsHeadline("sockets"))
 	if l.server.Internal == "" {
@@ -166,15 +168,16 @@ func (l *leader) countSessions(ctx context.Context, r *Report) error {
 		n := values[metricSessions]
 		sum, fewest, most = sum+n, min(fewest, n), max(most, n)
 	}
-	r.More.Row("sockets", result.Fact("sessions", "by the server's count", sum, result.Things))
+	r.More.Row("sockets", result.Fact("sessions", "reported by server", sum, result.Things))
 	if l.server.Others != nil {
 		r.Parameters.Nodes = len(l.server.nodes())
-		r.More.Row("on each node", result.Fact("fewest_sessions", "from", fewest, result.Things), result.Fact("most_sessions", "to", most, result.Things))
+		r.More.Row("sockets per node", result.Fact("fewest_sessions", "min", fewest, result.Things), result.Fact("most_sessions", "max", most, result.Things))
 	}
 	return nil
 }
 
-// addSocketCosts adds the cost of a socket, and computes that of a million on as many nodes. kernel is its bytes for one, or NaN.
+// addSocketCosts adds the cost per socket and extrapolates it to a million sockets on the same number of
+// nodes. kernel is the kernel memory per socket in bytes, or NaN if unknown.
 func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes int, kernel float64) {
 	if all.usage.RSS == 0 {
 		return
@@ -184,19 +187,19 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	login := Micros(all.usage.CPU-few.usage.CPU) / more
 	r.BytesPerConnection, r.CPUPerLogin = &each, &login
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
-	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
-	r.More.Row("all of them", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
+	r.More.Row("per idle socket", result.Cost("kernel_memory_per_connection", "kernel memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
+	r.More.Row("all idle sockets", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
 	if all.sockets < fewestToCompute*nodes || each <= 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("The memory of a socket is uncertain, so that of a million is not computed. It needs %d on each node, and a warm-up.", fewestToCompute))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.", fewestToCompute))
 		return
 	}
 	if math.IsNaN(kernel) {
-		r.Warnings = append(r.Warnings, "The kernel's memory is not counted: that needs --spawn, and root. It is about 4 KiB for each socket.")
+		r.Warnings = append(r.Warnings, "Kernel memory (about 4 KiB per socket) is not included. Measuring it requires --spawn and root.")
 	}
 	server := float64(all.usage.RSS) + lacking*each
-	const row = "a million, computed"
+	const row = "projected for a million"
 	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes), result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
-		result.Cost("million_memory", "together", server+million*kernel, result.Bytes).AsHeadline("memory for a million, computed"),
-		result.Cost("million_cpu", "CPU at most", cores*million/float64(all.sockets), result.Cores),
+		result.Cost("million_memory", "total", server+million*kernel, result.Bytes).AsHeadline("projected memory for a million"),
+		result.Cost("million_cpu", "max CPU", cores*million/float64(all.sockets), result.Cores),
 		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))
 }

@@ -23,14 +23,13 @@ const (
 	Tenant = "bench"
 	// tokenTTL is longer than any run.
 	tokenTTL = 24 * time.Hour
-	// stopTimeout is how long a child process may take to end before it is killed.
+	// stopTimeout is how long a child process gets to exit before it is killed.
 	stopTimeout = 20 * time.Second
-	// otherFiles is http.max_conns of a child, unless the load sets it: only one
-	// with files makes connections to its HTTP listener.
+	// otherFiles is the default http.max_conns of a spawned server. Only the files workload needs more.
 	otherFiles = 16
 )
 
-// A Child is a server that this package has started. Stop ends it.
+// A Child is a server process spawned by this package. The caller must call Stop.
 type Child struct {
 	Server
 	process  *exec.Cmd
@@ -40,12 +39,12 @@ type Child struct {
 	grown    []*Child // the other nodes of its cluster
 }
 
-// start runs a program and reads the line with which it reports that it is ready.
+// start runs program and decodes its JSON readiness message into ready.
 func start(ctx context.Context, ready any, program string, args ...string) (c *Child, err error) {
 	// This does not use CommandContext, because the child has to be stopped gracefully.
 	cmd := exec.Command(program, args...)
 	cmd.Stderr = os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must not reach the child directly; Stop ends it.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Shield the child from Ctrl-C; Stop shuts it down.
 	input, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -59,22 +58,21 @@ func start(ctx context.Context, ready any, program string, args ...string) (c *C
 	}
 	c = &Child{process: cmd, input: input}
 	c.PID = cmd.Process.Pid
-	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() }) // Then Decode fails.
+	stop := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() }) // Unblocks Decode.
 	defer stop()
 	if err := json.NewDecoder(out).Decode(ready); err != nil {
-		return nil, errors.Join(fmt.Errorf("it did not say that it is ready: %w", err), c.Stop())
+		return nil, errors.Join(fmt.Errorf("no readiness message: %w", err), c.Stop())
 	}
 	return c, nil
 }
 
-// Spawn starts `program serve` with a new durable store in a folder below dir. An empty
-// dir stands for the system's folder for temporary files. The server accepts the given
-// number of connections: WebSockets, or raw TCP if raw is set, with TLS if secure is
-// set. Each setting is KEY=VALUE.
+// Spawn starts `program serve` with a new durable store under dir, or under os.TempDir if dir is empty.
+// connections is the server's connection limit. raw selects raw TCP instead of WebSocket, and secure
+// enables TLS. Each setting has the form KEY=VALUE.
 func Spawn(ctx context.Context, program, dir string, connections int, raw, secure bool, settings ...string) (c *Child, err error) {
 	dir, err = os.MkdirTemp(dir, "kith-load-")
 	if err != nil {
-		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
+		return nil, fmt.Errorf("create the server's data directory: %w", err)
 	}
 	c = &Child{dir: dir, settings: settings}
 	c.TLS = secure
@@ -90,12 +88,13 @@ func Spawn(ctx context.Context, program, dir string, connections int, raw, secur
 	return c, nil
 }
 
-// SpawnedSettings returns the settings of every server that Spawn starts, besides its addresses and its number of connections.
+// SpawnedSettings returns the settings that Spawn always applies, apart from addresses and connection
+// limits.
 func SpawnedSettings() []string {
 	return []string{"tenants." + Tenant + ".profile=bench", fmt.Sprint("http.max_conns=", otherFiles)}
 }
 
-// serve starts the server on its store.
+// serve starts the server process and records its addresses.
 func (c *Child) serve(ctx context.Context, program string, connections int, raw bool) error {
 	data := filepath.Join(c.dir, "data")
 	var ready struct{ WebSocket, HTTP, TCP, Internal string }
@@ -131,7 +130,7 @@ func (c *Child) serve(ctx context.Context, program string, connections int, raw 
 	return nil
 }
 
-// certify makes a certificate for the server and returns the arguments to use it.
+// certify creates a self-signed certificate and returns the server arguments that use it.
 func (c *Child) certify() (args []string, err error) {
 	cert, key, err := certs.SelfSigned(tokenTTL)
 	if err != nil {
@@ -147,18 +146,18 @@ func (c *Child) certify() (args []string, err error) {
 	return args, nil
 }
 
-// reach sets the address and the token key for a server with this URL and data folder.
+// reach sets Address from the URL where, and Token from the key in the data directory.
 func (c *Child) reach(where, data string) error {
 	at, err := url.Parse(where)
 	if err != nil {
-		return fmt.Errorf("the server's address: %w", err)
+		return fmt.Errorf("parse the server's URL: %w", err)
 	}
 	c.Address = at.Host
 	c.Token, err = Tokens(data)
 	return err
 }
 
-// Tokens returns a Server's Token for the tenant "bench" of a data folder.
+// Tokens returns a Server.Token function that signs with the bench tenant's key from a data directory.
 func Tokens(data string) (func(user string) (string, error), error) {
 	key, err := auth.ReadOwnKey(auth.OwnKeyPath(data, Tenant))
 	if err != nil {
@@ -185,14 +184,14 @@ func SpawnEcho(ctx context.Context, program string) (*Child, error) {
 
 // Stop stops the server, waits for it and deletes its store.
 func (c *Child) Stop() (err error) {
-	for _, node := range c.grown { // The last one would wait for a leader, to finish what it has begun.
-		_, _ = node.process.Process.Kill(), node.process.Wait() // Nothing of it is needed any more.
+	for _, node := range c.grown { // Kill them: without a quorum, a graceful shutdown would block.
+		_, _ = node.process.Process.Kill(), node.process.Wait() // Its data is discarded.
 		err = errors.Join(err, os.RemoveAll(node.dir))
 	}
 	if c.grown == nil {
 		err = c.end()
 	} else {
-		_, _ = c.process.Process.Kill(), c.process.Wait() // Likewise.
+		_, _ = c.process.Process.Kill(), c.process.Wait() // Its data is discarded.
 	}
 	if c.dir != "" {
 		err = errors.Join(err, os.RemoveAll(c.dir))
@@ -200,16 +199,16 @@ func (c *Child) Stop() (err error) {
 	return err
 }
 
-// end stops the server and waits for it.
+// end shuts the server down gracefully and waits for it to exit.
 func (c *Child) end() error {
-	killer := time.AfterFunc(stopTimeout, func() { _ = c.process.Process.Kill() }) // It may have ended already.
+	killer := time.AfterFunc(stopTimeout, func() { _ = c.process.Process.Kill() }) // It may have exited already.
 	defer killer.Stop()
 	err := errors.Join(c.input.Close(), c.process.Process.Signal(syscall.SIGTERM))
 	if errors.Is(err, os.ErrProcessDone) {
 		err = nil
 	}
 	if ended := c.process.Wait(); ended != nil && !strings.Contains(ended.Error(), "terminated") {
-		err = errors.Join(err, fmt.Errorf("the server ended with an error: %w", ended))
+		err = errors.Join(err, fmt.Errorf("the server exited with an error: %w", ended))
 	}
 	return err
 }

@@ -10,21 +10,22 @@ import (
 )
 
 const (
-	// stormGroup is how many of those who are cut off share a group, with one more who stays and writes. With one writer for each,
-	// 10,000 would need more descriptors than a process usually has.
+	// stormGroup is the number of disconnected users who share a group with one online sender. With one
+	// sender per user, 10,000 users would exceed the usual file descriptor limit.
 	stormGroup = 4
-	// stormGoalSeconds is the time in which 10,000 people should be back.
+	// stormGoalSeconds is the target recovery time for 10,000 users.
 	stormGoalSeconds = 10
 )
 
 // StormConnections returns how many connections a storm needs.
 func StormConnections(p Plan) int { return p.Users + (p.Users+stormGroup-1)/stormGroup + p.Bystanders }
 
-// Storm cuts people off at once, when the measurement begins, and lets them all come back at once. Half of the messages go to their
-// groups, also while they are away. The other half are those of bystanders in pairs, and only these have latencies.
+// Storm measures a reconnect storm: it disconnects Plan.Users users at the start of the measurement and
+// later reconnects them all at once. Half of the messages go to their groups, even while they are offline.
+// The other half is exchanged by pairs of bystanders, and is used to measure latency.
 func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Users < 1 || p.Bystanders < 2 || p.Bystanders%2 != 0 {
-		return nil, exit.Errorf(exit.Usage, "a storm needs at least one user, and an even number of bystanders, at least 2")
+		return nil, exit.Errorf(exit.Usage, "--users must be at least 1, and --bystanders must be even and at least 2")
 	}
 	c, err := newPopulation(s, p, StormConnections(p))
 	if err != nil {
@@ -49,15 +50,16 @@ func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return r, err
 }
 
-// A storm is a population whose first people are cut off.
+// A storm is a population whose first Plan.Users users get disconnected.
 type storm struct {
 	*population
-	missed int64 // deliveries that were owed when they came back
+	missed int64 // deliveries missed while offline
 }
 
-// disconnectAll cuts people off, and returns when all are back.
+// disconnectAll disconnects the users, waits for Plan.Away, reconnects them, and returns once all have
+// recovered.
 func (w *storm) disconnectAll(ctx context.Context) error {
-	// In parts, so that the load reads for the bystanders in between.
+	// Disconnect in batches so that the bystanders' reads are not starved.
 	for some := range slices.Chunk(w.hosts[:w.plan.Users], maxJoining) {
 		if err := w.pool.do(ctx, func() {
 			for _, p := range some {
@@ -68,8 +70,8 @@ func (w *storm) disconnectAll(ctx context.Context) error {
 			return err
 		}
 	}
-	progress := w.plan.Progress.Unrecorded() // All of this is the measurement.
-	if err := w.wait(ctx, w.plan.Away, progress.Running("cut off", w.plan.Away, &w.through)); err != nil {
+	progress := w.plan.Progress.Unrecorded() // Stay in the measurement phase.
+	if err := w.wait(ctx, w.plan.Away, progress.Running("disconnected", w.plan.Away, &w.through)); err != nil {
 		return err
 	}
 	if err := w.pool.do(ctx, func() {
@@ -81,7 +83,7 @@ func (w *storm) disconnectAll(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	shown := progress.Stage("coming back", w.plan.Users)
+	shown := progress.Stage("reconnecting", w.plan.Users)
 	return w.awaitBack(ctx, func(missing int) { shown(w.plan.Users - missing) })
 }
 
@@ -91,9 +93,9 @@ func (w *storm) addTo(r *Report) {
 		case "", "ack_":
 			r.Latencies[i].Row = "bystanders: " + l.Row
 		case "back_":
-			all := result.Cost("all_back", "all back and recovered after", l.Histogram.Millis(100)/1e3, result.Seconds)
-			r.More.Row("storm", all.WithGoal(stormGoalSeconds).AsHeadline("all back and recovered"), result.Count("missed", "messages that waited for them", w.missed))
+			all := result.Cost("all_back", "time to full recovery", l.Histogram.Millis(100)/1e3, result.Seconds)
+			r.More.Row("storm", all.WithGoal(stormGoalSeconds).AsHeadline("time to full recovery"), result.Count("missed", "messages recovered", w.missed))
 		}
 	}
-	r.CPUPerMessage, r.CPUPerDelivery = nil, nil // Most of it was for logins.
+	r.CPUPerMessage, r.CPUPerDelivery = nil, nil // Logins dominate the CPU time.
 }

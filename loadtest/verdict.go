@@ -10,14 +10,15 @@ import (
 	"kith/loadtest/slo"
 )
 
-// Evaluate says how a run has ended, from its report and its error. The error that it returns has the exit code. A report keeps its figures only
-// if the run was sound, which a slow one is. After a fault of the server it keeps the counts that show it. Otherwise there is none.
+// Evaluate checks a finished run against objective, and returns the report to show and an error that
+// carries the exit code. A valid run keeps its metrics even if it was too slow. After a correctness
+// failure, the report keeps only the counts. After any other failure, it is nil.
 func Evaluate(ctx context.Context, r *Report, err error, objective slo.Objective) (*Report, error) {
 	switch code := exit.Of(err); {
 	case err != nil && ctx.Err() != nil:
-		return nil, exit.Errorf(exit.Stopped, "the load was interrupted, so it has no result")
+		return nil, exit.Errorf(exit.Stopped, "the load test was interrupted")
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.EADDRNOTAVAIL):
-		return nil, exit.Errorf(exit.Machine, "this machine has too few file descriptors or local ports for this load: %w", err)
+		return nil, exit.Errorf(exit.Machine, "this machine has too few file descriptors or local ports for this test: %w", err)
 	case code == exit.Wrong && errors.Is(err, simclient.ErrRefused):
 		return nil, exit.With(exit.Refused, err)
 	case r == nil:
@@ -36,11 +37,11 @@ func Evaluate(ctx context.Context, r *Report, err error, objective slo.Objective
 	return r, err
 }
 
-// attributeToLoad does not blame the server for a miss if the load itself is the cause of half of its latency. An objective that holds
-// needs no such care: a load that is late only makes latencies longer.
+// attributeToLoad blames a missed objective on the load generator if its lag accounts for more than half
+// of the p99 latency. A passing run needs no such check, because lag only increases latency.
 func (r *Report) attributeToLoad(err error) error {
 	if s := r.Schedule; exit.Of(err) == exit.Missed && s != nil && !s.Kept && r.E2EP99Ms != nil && 2*s.LateP99Ms > *r.E2EP99Ms {
-		err = exit.Errorf(exit.Process, "%w; but the load process itself was %.0f ms late, so this says little about the server", err, s.LateP99Ms)
+		err = exit.Errorf(exit.Process, "%w; the result is inconclusive because the load generator lagged by %.0f ms", err, s.LateP99Ms)
 	}
 	if err != nil {
 		r.Missed = err.Error()
@@ -48,11 +49,12 @@ func (r *Report) attributeToLoad(err error) error {
 	return err
 }
 
-// ErrStoppedServing is in the error of a load whose server still answers, but has ended connections or left messages without an answer.
-var ErrStoppedServing = errors.New("has stopped serving the load")
+// ErrStoppedServing indicates that the server is still reachable, but dropped connections or stopped
+// acknowledging messages.
+var ErrStoppedServing = errors.New("stopped serving requests")
 
-// Diagnose finds out whether a load has failed because the server is gone. Then its error says so, and has the code exit.Server.
-// Call it before the server is stopped.
+// Diagnose checks whether err was caused by a server failure, and if so wraps it with an explanation and
+// the code exit.Server. Call it before stopping the server.
 func (s *Server) Diagnose(ctx context.Context, err error) error {
 	if exit.Of(err) != exit.Wrong && exit.Of(err) != exit.Server || ctx.Err() != nil || errors.As(err, new(deliveryError)) {
 		return err
@@ -61,15 +63,15 @@ func (s *Server) Diagnose(ctx context.Context, err error) error {
 		errors.Is(err, simclient.ErrTryAgain) && !errors.Is(err, simclient.ErrRefused)
 	switch {
 	case !s.reachable(ctx)[0].isResponsive(ctx):
-		return exit.Errorf(exit.Server, "the server at %s has died, hangs or cannot be reached, so there is no result: %w", s.Address, err)
+		return exit.Errorf(exit.Server, "the server at %s is down, unresponsive or unreachable: %w", s.Address, err)
 	case broken || exit.Of(err) == exit.Server:
-		return exit.Errorf(exit.Server, "the server at %s %w, so there is no result: %w", s.Address, ErrStoppedServing, err)
+		return exit.Errorf(exit.Server, "the server at %s %w: %w", s.Address, ErrStoppedServing, err)
 	}
 	return err
 }
 
-// isResponsive reports whether the server takes connections and, if it has an internal listener, answers there. The kernel takes
-// connections also for a process that hangs.
+// isResponsive reports whether the server accepts connections and responds on its internal listener, if it
+// has one. Connecting is not enough, because the kernel also accepts connections for a hung process.
 func (s *Server) isResponsive(ctx context.Context) bool {
 	conn, err := dialTCP(ctx, s.Address)
 	if err != nil || conn.Close() != nil {

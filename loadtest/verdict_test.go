@@ -35,10 +35,10 @@ func TestEvaluate_SetsExitCodeAndDropsInvalidFigures(t *testing.T) {
 	}{
 		{at(-1, nil), "lost=0,sent>0", exit.Held, "", true},
 		{at(-1, nil), "lost=0,sent=0", exit.Missed, "sent is", true},
-		{at(-1, nil), "found=0", exit.Usage, "has not measured", true},
+		{at(-1, nil), "found=0", exit.Usage, "did not measure", true},
 		{at(0, func(f []byte) [][]byte { return [][]byte{f, f} }), "lost=0", exit.Wrong, "duplicated", false},
 		{at(0, func([]byte) [][]byte { return [][]byte{wire.AppendClose(nil, 3001, "going away")} }), "", exit.Server, "stopped serving", false},
-		{gone, "", exit.Server, "cannot be reached", false},
+		{gone, "", exit.Server, "unreachable", false},
 		{refusing.listen(t), "", exit.Refused, "not you", false},
 	} {
 		objective, err := slo.Parse(c.objective)

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Until waits for something that must happen soon.
+// Until polls done until it returns true. It fails after Stragglers, with an error that names what.
 func Until(ctx context.Context, what string, done func() bool) error {
 	for began, pause := time.Now(), time.Millisecond; !done(); pause = min(2*pause, 10*time.Millisecond) {
 		if time.Since(began) > Stragglers {
-			return fmt.Errorf("waited in vain for %s", what)
+			return fmt.Errorf("timed out waiting for %s", what)
 		}
 		if err := Sleep(ctx, pause); err != nil {
 			return err
@@ -19,7 +19,7 @@ func Until(ctx context.Context, what string, done func() bool) error {
 	return nil
 }
 
-// Sleep waits for a time, or until ctx ends.
+// Sleep waits for d or until ctx is canceled, and returns ctx.Err().
 func Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

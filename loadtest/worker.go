@@ -21,13 +21,13 @@ import (
 
 // command is a request from the leader to a worker. Exactly one field is set.
 type command struct {
-	Share   *assignment   `json:",omitempty"` // the first order
-	Connect int           `json:",omitempty"` // so many more silent users
-	Wait    time.Duration `json:",omitempty"` // and notice if a connection ends
-	Drive   time.Time     `json:",omitzero"`  // send, from then on, for the warm-up and the measurement
-	Probe   bool          `json:",omitempty"` // a sample of the silent users writes to each other
+	Share   *assignment   `json:",omitempty"` // always the first command
+	Connect int           `json:",omitempty"` // connect this many more idle users
+	Wait    time.Duration `json:",omitempty"` // wait, failing if a connection drops
+	Drive   time.Time     `json:",omitzero"`  // start the warm-up and measurement at this time
+	Probe   bool          `json:",omitempty"` // exchange messages among sampled idle users
 	Settle  bool          `json:",omitempty"`
-	Read    bool          `json:",omitempty"` // compare histories
+	Read    bool          `json:",omitempty"` // verify history
 }
 
 // assignment is one worker's part of a load. It includes the users' tokens, but not the signing
@@ -36,9 +36,9 @@ type assignment struct {
 	Worker           int
 	Nodes            []endpoint
 	Tokens           map[string]string // by user
-	First            int               // the number of its first user
-	Users            int               // in pairs, who connect at once
-	Silent           int               // who connect when they are told to
+	First            int               // index of the worker's first user
+	Users            int               // paired users, connected immediately
+	Silent           int               // idle users, connected by Connect commands
 	InFlight, Size   int
 	Rate             int
 	Hasty            bool
@@ -54,27 +54,28 @@ type endpoint struct {
 
 // commandResult is a worker's response to a command.
 type commandResult struct {
-	// Of Drive, for the measured part.
+	// Results of Drive, covering the measurement phase.
 	Rate, DeliveryRate float64
 	Acked, Delivered   result.Histogram
 	Schedule           *ScheduleReport
-	Late               time.Duration   // of its start
-	Series             []result.Series // from its start on
+	Late               time.Duration   // start delay
+	Series             []result.Series // relative to the worker's start
 
-	// Of Settle, for the whole run.
+	// Results of Settle, covering the whole run.
 	Counts oracle.Counts
 	Faults []string
 	Moves  *FailoverCounts
 }
 
-// A worker is a load process that follows orders.
+// A worker is a load process controlled by a leader.
 type worker struct {
 	*load
 	now     func() time.Time
-	waiting []*simclient.User // silent users who are not connected yet
+	waiting []*simclient.User // idle users not yet connected
 }
 
-// Work makes this process one of several that carry out a load, until its input ends.
+// Work runs this process as a worker of a distributed test. It reads commands from in until EOF and writes
+// the results to out.
 func Work(ctx context.Context, in io.Reader, out io.Writer, now func() time.Time) error {
 	w := &worker{now: now}
 	return coordinator.Serve(ctx, in, out, now, func(ctx context.Context, o command) (commandResult, error) {
@@ -82,7 +83,7 @@ func Work(ctx context.Context, in io.Reader, out io.Writer, now func() time.Time
 		if err != nil && w.load != nil && !o.Read {
 			err = w.server.Diagnose(ctx, err)
 		}
-		if _, err = Evaluate(ctx, nil, err, nil); exit.Of(err) == exit.Wrong && !o.Read { // The oracle's verdict is the leader's.
+		if _, err = Evaluate(ctx, nil, err, nil); exit.Of(err) == exit.Wrong && !o.Read { // Only the leader reports delivery failures.
 			err = exit.With(exit.Process, err)
 		}
 		return done, err
@@ -94,7 +95,7 @@ func (w *worker) execute(ctx context.Context, o command) (done commandResult, er
 	case o.Share != nil:
 		return done, w.begin(ctx, o.Share)
 	case w.load == nil || o.Connect > len(w.waiting):
-		return done, errors.New("it was told to do something with users that it does not have")
+		return done, errors.New("command refers to users that are not assigned to this worker")
 	case o.Connect > 0:
 		people := w.waiting[:o.Connect]
 		w.waiting = w.waiting[o.Connect:]
@@ -140,10 +141,11 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	return err
 }
 
-// probedPairs is how many pairs of a process's silent users write in the end. Few, because their conversations take the server's memory.
+// probedPairs is the number of idle pairs per worker that exchange a final message. It is small because
+// their conversations use server memory.
 const probedPairs = 16
 
-// createIdleUsers makes silent users. The pairs that will write are spread evenly from the first who connect to the last.
+// createIdleUsers creates the idle users, spacing the probe pairs evenly across the connection order.
 func (w *worker) createIdleUsers(users int) {
 	silent := *w.rules
 	silent.Senders = 0
@@ -164,7 +166,7 @@ func (w *worker) createIdleUsers(users int) {
 	}
 }
 
-// probe lets each of the sample send one message.
+// probe sends one message from each user of the probe pairs.
 func (w *worker) probe(ctx context.Context) error {
 	return w.pool.do(ctx, func() {
 		for _, c := range w.all {
@@ -179,14 +181,14 @@ func (w *worker) probe(ctx context.Context) error {
 	})
 }
 
-// driveFrom waits for the common start, and measures.
+// driveFrom waits until start, then runs the warm-up and the measurement.
 func (w *worker) driveFrom(ctx context.Context, start time.Time) (done commandResult, err error) {
 	if err := w.wait(ctx, start.Sub(w.now()), func() {}); err != nil {
 		return done, err
 	}
 	late := w.now().Sub(start)
 	if late > hopeless {
-		return done, exit.Errorf(exit.Process, "it began %v after the others, so there is no result", late.Round(time.Millisecond))
+		return done, exit.Errorf(exit.Process, "started %v after the other processes", late.Round(time.Millisecond))
 	}
 	end := w.followAlone()
 	before, after, err := w.drive(ctx)
@@ -203,15 +205,15 @@ func (w *worker) driveFrom(ctx context.Context, start time.Time) (done commandRe
 }
 
 const (
-	// sources is how many addresses of loopback a process connects from. One has 28,000 ports, but the kernel searches long for a free
-	// one when half of them are taken.
+	// sources is the number of loopback source addresses per worker. Each has 28,000 ports, but port
+	// allocation slows down once half are in use.
 	sources = 4
-	// bindNoPort is Linux's IP_BIND_ADDRESS_NO_PORT: the port is chosen when the server's address is known.
+	// bindNoPort is Linux's IP_BIND_ADDRESS_NO_PORT, which defers port selection until connect.
 	bindNoPort = 24
 )
 
-// sourcesOf returns how a process connects to a server on loopback from addresses of its own, or nil for any other server. Only
-// Linux has all of 127.0.0.0/8 without configuration.
+// sourcesOf returns a dialer that rotates through the worker's source addresses. It returns nil unless
+// address is IPv4 loopback on Linux, the only system that routes all of 127.0.0.0/8 by default.
 func sourcesOf(worker int, address string) func(context.Context, string) (net.Conn, error) {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().Is4() || !to.Addr().IsLoopback() || runtime.GOOS != "linux" {
 		return nil

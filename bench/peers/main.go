@@ -33,8 +33,9 @@ type commandLine struct {
 	compare.Sizes
 }
 
-const description = `Run the same loads on Kith and on each of its peers that is installed, in turn, and show the medians of the rounds.
-A peer that fails is reported as such. Only a failure of Kith sets the exit code. bench/peers/README.md says how to install the peers.
+const description = `Run the same workloads against Kith and every other installed server, and report the median of several rounds.
+
+Failures of other servers appear in the report, but only a Kith failure affects the exit code. See bench/peers/README.md for installation.
 
 Examples:
 

@@ -29,7 +29,7 @@ func TestCompare_RunsWithoutPeers(t *testing.T) {
 	for _, duration := range []string{"300ms", "3s", "30s"} {
 		out.Reset()
 		err = run(t.Context(), append(args, "--duration", duration, "--kith", kith, "--out", name), out, io.Discard)
-		if !strings.Contains(out.String(), "has stalled") {
+		if !strings.Contains(out.String(), "server stalled") {
 			break
 		}
 	}

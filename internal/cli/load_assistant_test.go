@@ -33,7 +33,7 @@ func TestLoadAssistant_MeasuresStreams(t *testing.T) {
 	wantObjectiveFigures(t, "assistant", report)
 	var table bytes.Buffer
 	must(t, report.WriteTable(&table, false))
-	if r := report.Details.(*features.AssistantReport); r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "stopped, short and long 5") {
+	if r := report.Details.(*features.AssistantReport); r.Signals < 1 || r.FirstP50Ms == nil || r.RSS == 0 || !strings.Contains(table.String(), "per phase 5") {
 		t.Errorf("the report is\n%s", table.String())
 	}
 }
@@ -49,7 +49,7 @@ func TestLoadAssistant_DetectsWrongAnswer(t *testing.T) {
 		}
 		return wrong
 	}})
-	if err == nil || !strings.Contains(err.Error(), "is not what the model has said") {
+	if err == nil || !strings.Contains(err.Error(), "does not match the model's output") {
 		t.Errorf("the error is %v, want the wrong answer", err)
 	}
 }

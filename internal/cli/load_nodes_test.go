@@ -67,7 +67,7 @@ func TestLoadNodes_WarnsOfPartialUsage(t *testing.T) {
 		t.Errorf("%d fsyncs for %d messages", *r.Fsyncs, r.Acked)
 	}
 	direct.Addr = b.WebSocketAddr()
-	servertest.WantError(t, "the listener of another node", direct.Run(), "none of the load's connections")
+	servertest.WantError(t, "the listener of another node", direct.Run(), "saw none of the connections")
 }
 
 // startCluster starts three nodes and waits until each of them has a vote.

@@ -22,7 +22,7 @@ func TestLoadPush_MeasuresDirectsAndGroups(t *testing.T) {
 		must(t, err)
 		var table bytes.Buffer
 		must(t, report.WriteTable(&table, false))
-		if report.Details.(*features.PushReport).Later.Fsyncs == 0 || report.Details.(*features.PushReport).Pushes != 16 || !strings.Contains(table.String(), "got one push") {
+		if report.Details.(*features.PushReport).Later.Fsyncs == 0 || report.Details.(*features.PushReport).Pushes != 16 || !strings.Contains(table.String(), "received exactly one push") {
 			t.Errorf("the report is\n%s", table.String())
 		}
 	}

@@ -53,7 +53,7 @@ func TestLoadResults_SaveShowAndDiff(t *testing.T) {
 	if shown, compared := runLoadCommand(t, "show %s --csv %[1]s.csv --html %[1]s.html", a), runLoadCommand(t, "diff %s %[1]s --html %[1]s.diff", a); shown+compared != exit.Held {
 		t.Fatalf("the exit codes are %d and %d, want 0", shown, compared)
 	}
-	for file, want := range map[string]string{".csv": "figure,p99.9,", ".html": "Latency by percentile", ".diff": "B: delivered after"} {
+	for file, want := range map[string]string{".csv": "figure,p99.9,", ".html": "Latency by percentile", ".diff": "B: delivery latency"} {
 		if text, err := os.ReadFile(a + file); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q (%v)", file, want, err)
 		}

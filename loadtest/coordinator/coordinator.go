@@ -22,25 +22,26 @@ import (
 )
 
 const (
-	// protocol changes whenever the questions or answers of a load do.
+	// protocol is the version of the worker protocol. Increment it when requests or responses change.
 	protocol = 1
-	// maxLineBytes bounds a question or an answer. The largest has 19,000 tokens of some hundred bytes.
-	maxLineBytes = 64 << 20
-	// heartbeatInterval is how often a worker says that it is alive.
+	// maxLineBytes limits one request or response. The largest contains 19,000 tokens of a few hundred
+	// bytes each.
+	maxLineBytes      = 64 << 20
 	heartbeatInterval = time.Second
-	// defaultTimeout is how long a worker may be silent. It is long, because a load may starve its machine.
+	// defaultTimeout is the longest allowed gap between heartbeats. It is generous because a test may
+	// saturate the machine.
 	defaultTimeout = 30 * time.Second
-	// MaxSkew is by how much the clocks may differ. The workers begin at a time of their own clock, so with 100 ms the
-	// ends of a measurement of 10 s are uncertain by 1 %.
+	// MaxSkew is the maximum clock skew between the leader and a worker. Workers start by their own
+	// clocks, so 100 ms shifts a 10-second measurement by 1%.
 	MaxSkew = 100 * time.Millisecond
-	// endTimeout is how long a worker may take to end before it is killed.
+	// endTimeout is how long a worker gets to exit before it is killed.
 	endTimeout = 5 * time.Second
 )
 
 // workerMessage is one line of a worker's output.
 type workerMessage struct {
 	Protocol  int             `json:"protocol"`
-	Heartbeat bool            `json:"heartbeat,omitempty"` // it answers nothing
+	Heartbeat bool            `json:"heartbeat,omitempty"` // not a response
 	Now       time.Time       `json:"now"`
 	Answer    json.RawMessage `json:"answer,omitempty"`
 	Code      exit.Code       `json:"code,omitempty"`
@@ -58,10 +59,10 @@ type worker struct {
 	process *exec.Cmd
 	input   io.WriteCloser
 	lines   chan workerMessage // closed when its output ends
-	broken  error              // why; set before lines is closed
+	broken  error              // why the output ended; set before lines is closed
 }
 
-// Start starts a worker with each command, and compares their clocks with this one.
+// Start starts one worker per command and checks for clock skew.
 func Start(ctx context.Context, commands [][]string) (*Group, error) {
 	t := &Group{timeout: defaultTimeout}
 	for i, command := range commands {
@@ -72,7 +73,7 @@ func Start(ctx context.Context, commands [][]string) (*Group, error) {
 		}
 		t.workers = append(t.workers, w)
 	}
-	// The first answers take as long as the start, which would hide a clock that is behind.
+	// Check twice: the first round trip includes startup time, which could mask a slow clock.
 	for range 2 {
 		if err := t.CompareClocks(ctx); err != nil {
 			t.Close()
@@ -85,7 +86,7 @@ func Start(ctx context.Context, commands [][]string) (*Group, error) {
 func start(name string, command []string) (w *worker, err error) {
 	w = &worker{name: name, process: exec.Command(command[0], command[1:]...), lines: make(chan workerMessage)}
 	w.process.Stderr = os.Stderr
-	w.process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must not reach it directly; Close ends it.
+	w.process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Shield the worker from Ctrl-C; Close stops it.
 	if w.input, err = w.process.StdinPipe(); err != nil {
 		return w, err
 	}
@@ -96,7 +97,7 @@ func start(name string, command []string) (w *worker, err error) {
 	if err := w.process.Start(); err != nil {
 		return w, err
 	}
-	go w.read(out) // It ends with the output; Close waits for that.
+	go w.read(out) // Runs until EOF; Close waits for it.
 	return w, nil
 }
 
@@ -105,12 +106,12 @@ func (w *worker) read(out io.Reader) {
 	for lines := scan(out); lines.Scan(); {
 		var l workerMessage
 		if json.Unmarshal(lines.Bytes(), &l) != nil || l.Protocol != protocol {
-			w.broken = fmt.Errorf("is not of this version of Kith: it says %.80q", lines.Bytes())
+			w.broken = fmt.Errorf("runs a different version of Kith: unexpected output %.80q", lines.Bytes())
 			return
 		}
 		w.lines <- l
 	}
-	w.broken = errors.New("has died")
+	w.broken = errors.New("exited unexpectedly")
 }
 
 func scan(from io.Reader) *bufio.Scanner {
@@ -122,7 +123,8 @@ func scan(from io.Reader) *bufio.Scanner {
 // Size returns the number of workers.
 func (g *Group) Size() int { return len(g.workers) }
 
-// CompareClocks returns an error if a worker's clock is certain to differ from this one by more than MaxSkew. A slow answer is no such proof.
+// CompareClocks returns an error if a worker's clock skew exceeds MaxSkew, after allowing for the
+// round-trip time.
 func (g *Group) CompareClocks(ctx context.Context) error {
 	return g.each(ctx, func(ctx context.Context, _ int, w *worker) error {
 		asked := time.Now()
@@ -131,26 +133,27 @@ func (g *Group) CompareClocks(ctx context.Context) error {
 			return err
 		}
 		if off := max(asked.Sub(l.Now), time.Until(l.Now)); off > MaxSkew {
-			return exit.Errorf(exit.Process, "the clock of %s differs from this one by at least %v, so there is no result: they must agree within %v",
+			return exit.Errorf(exit.Process, "the clock of %s is off by at least %v; clocks must agree within %v",
 				w.name, off.Round(time.Millisecond), MaxSkew)
 		}
 		return nil
 	})
 }
 
-// Ask asks each worker a question, which must not be nil, and returns all answers. After an error only Close may be called.
+// Ask sends each worker the non-nil request that question returns for it, and collects the responses.
+// After an error, only Close may be called.
 func Ask[Q, A any](ctx context.Context, t *Group, question func(worker int) Q) ([]A, error) {
 	answers := make([]A, len(t.workers))
 	return answers, t.each(ctx, func(ctx context.Context, i int, w *worker) error {
 		l, err := w.ask(ctx, question(i), t.timeout)
 		if err == nil && json.Unmarshal(l.Answer, &answers[i]) != nil {
-			return exit.Errorf(exit.Process, "the answer of %s cannot be read", w.name)
+			return exit.Errorf(exit.Process, "invalid response from %s", w.name)
 		}
 		return err
 	})
 }
 
-// each does something with all workers at once. The first error ends it.
+// each runs do for all workers concurrently. The first error cancels the other calls.
 func (g *Group) each(ctx context.Context, do func(context.Context, int, *worker) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -167,18 +170,18 @@ func (g *Group) each(ctx context.Context, do func(context.Context, int, *worker)
 }
 
 func (w *worker) ask(ctx context.Context, question any, timeout time.Duration) (workerMessage, error) {
-	// It ends when the worker has read, or with Close. If it fails, the worker has died or is silent.
+	// The write can block until Close. If it fails, the loop below reports an exit or a timeout.
 	go func() { _ = json.NewEncoder(w.input).Encode(question) }()
 	for {
 		select {
 		case <-ctx.Done():
 			return workerMessage{}, context.Cause(ctx)
 		case <-time.After(timeout):
-			return workerMessage{}, exit.Errorf(exit.Process, "%s has said nothing for %v, so there is no result", w.name, timeout)
+			return workerMessage{}, exit.Errorf(exit.Process, "%s has not responded for %v", w.name, timeout)
 		case l, alive := <-w.lines:
 			switch {
 			case !alive:
-				return l, exit.Errorf(exit.Process, "%s %w, so there is no result", w.name, w.broken)
+				return l, exit.Errorf(exit.Process, "%s %w", w.name, w.broken)
 			case l.Error != "":
 				return l, exit.Errorf(max(l.Code, exit.Wrong), "%s: %s", w.name, l.Error)
 			case !l.Heartbeat:
@@ -188,19 +191,20 @@ func (w *worker) ask(ctx context.Context, question any, timeout time.Duration) (
 	}
 }
 
-// Close ends the workers and waits for them. How they end no longer matters: all that they have found is in their answers.
+// Close stops the workers and waits for them. Exit statuses are ignored, because workers report errors in
+// their responses.
 func (g *Group) Close() {
 	var all sync.WaitGroup
 	for _, w := range g.workers {
 		all.Go(func() {
 			killer := time.AfterFunc(min(endTimeout, g.timeout), func() {
-				_ = syscall.Kill(-w.process.Process.Pid, syscall.SIGKILL) // With all that it has started. They may have ended.
+				_ = syscall.Kill(-w.process.Process.Pid, syscall.SIGKILL) // Kill the process group, if it still exists.
 			})
 			defer killer.Stop()
-			_ = w.input.Close() // See above.
+			_ = w.input.Close() // Shutdown errors are irrelevant.
 			for range w.lines {
 			}
-			_ = w.process.Wait() // See above.
+			_ = w.process.Wait() // Shutdown errors are irrelevant.
 		})
 	}
 	all.Wait()

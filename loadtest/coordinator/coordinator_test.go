@@ -82,7 +82,7 @@ func TestAsk_EveryWorkerAnswers(t *testing.T) {
 
 func TestAsk_OneFailureFailsAll(t *testing.T) {
 	_, err := ask(t, two(t), "wait", "die")
-	wantError(t, err, exit.Process, "load process 2 of 2 has died")
+	wantError(t, err, exit.Process, "load process 2 of 2 exited unexpectedly")
 	_, err = ask(t, two(t), "fail", "wait")
 	wantError(t, err, exit.Server, "load process 1 of 2: the server is gone")
 }
@@ -98,24 +98,24 @@ func TestAsk_KillsHungWorker(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = ask(t, group, "wait")
-	wantError(t, err, exit.Process, "has said nothing")
+	wantError(t, err, exit.Process, "has not responded")
 }
 
 func TestCompareClocks_DetectsSkew(t *testing.T) {
 	for _, off := range []string{"5m", "-5m"} {
 		_, err := Start(t.Context(), workers("0s", off))
-		wantError(t, err, exit.Process, "the clock of load process 2 of 2 differs")
+		wantError(t, err, exit.Process, "the clock of load process 2 of 2 is off by")
 	}
 	group := two(t)
 	if _, err := ask(t, group, "jump", "a"); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, group.CompareClocks(t.Context()), exit.Process, "the clock of load process 1 of 2 differs")
+	wantError(t, group.CompareClocks(t.Context()), exit.Process, "the clock of load process 1 of 2 is off by")
 }
 
 func TestStart_RejectsNonWorker(t *testing.T) {
 	_, err := Start(t.Context(), [][]string{{"echo", `{"protocol":0}`}})
-	wantError(t, err, exit.Process, "is not of this version")
+	wantError(t, err, exit.Process, "runs a different version")
 	_, err = Start(t.Context(), [][]string{{t.TempDir() + "/missing"}})
 	wantError(t, err, exit.Process, "start load process 1 of 1")
 }

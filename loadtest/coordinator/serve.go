@@ -11,7 +11,8 @@ import (
 	"kith/loadtest/exit"
 )
 
-// Serve is a worker. It answers one question after the other until its input ends, which also ends the context of an answer.
+// Serve runs the worker side of the protocol. It handles requests one at a time until EOF, which also
+// cancels the request in progress.
 func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func() time.Time, answer func(context.Context, Q) (A, error)) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
@@ -23,13 +24,13 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 			end() // The leader is gone.
 		}
 	}
-	go func() { // Until the end.
+	go func() {
 		for ; ctx.Err() == nil; time.Sleep(heartbeatInterval) {
 			say(workerMessage{Heartbeat: true})
 		}
 	}()
-	questions := make(chan []byte, 1) // A leader asks one at a time.
-	go func() {                       // Until the input ends.
+	questions := make(chan []byte, 1) // The leader sends one request at a time.
+	go func() {
 		defer close(questions)
 		defer end()
 		for lines := scan(in); lines.Scan(); {
@@ -39,14 +40,14 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 	for text := range questions {
 		var question *Q
 		if err := json.Unmarshal(text, &question); err != nil {
-			return fmt.Errorf("read a question of the process that leads the load: %w", err)
+			return fmt.Errorf("decode request from the leader: %w", err)
 		}
 		say(reply(ctx, question, answer))
 	}
 	return nil
 }
 
-// reply answers a question. Without one, the leader wants only the time.
+// reply handles one request. A nil request is a clock check.
 func reply[Q, A any](ctx context.Context, question *Q, answer func(context.Context, Q) (A, error)) (l workerMessage) {
 	if question == nil {
 		return l

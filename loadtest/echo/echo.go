@@ -16,9 +16,9 @@ import (
 	"github.com/panjf2000/gnet/v2"
 )
 
-// The kinds of frames.
+// Frame types, with their payload layouts in bytes.
 const (
-	Hello   = 'h' // pair(4) side(1), from a client; the answer is an empty Hello
+	Hello   = 'h' // pair(4) side(1), from a client; the reply is an empty Hello
 	Message = 'm' // number(8) text, from a client
 	Told    = 't' // seq(8) text, to the other user of the pair; each direction has its own seqs
 	Done    = 'd' // number(8) seq(8), to the sender
@@ -28,18 +28,19 @@ const (
 	lengthBytes = 2
 	// HeadBytes is the size of a frame without its payload.
 	HeadBytes = lengthBytes + 1
-	// NumberBytes is the size of a number.
+	// NumberBytes is the size of a message number or seq.
 	NumberBytes = 8
 
 	helloBytes = 4 + 1
 )
 
-// AppendHeader appends the head of a frame. size is the size of its payload.
+// AppendHeader appends the header of a frame with a payload of size bytes.
 func AppendHeader(dst []byte, kind byte, size int) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(1+size)), kind)
 }
 
-// NextFrame splits the first frame off b. size is 0 if b does not hold a whole frame.
+// NextFrame returns the type, payload and total size of the first frame in b. size is 0 if the frame is
+// incomplete.
 func NextFrame(b []byte) (kind byte, rest []byte, size int) {
 	if len(b) < HeadBytes {
 		return 0, nil, 0
@@ -70,13 +71,13 @@ type userConn struct {
 	conn gnet.Conn
 	pair *pair
 	side byte
-	seq  uint64 // of the last message from this user
+	seq  uint64 // seq of this user's last message
 
-	done, told []byte // output that is collected during a read
+	done, told []byte // acks and deliveries buffered during a read
 }
 
-// Serve listens on a free port of loopback and passes its address to ready. It ends
-// when until ends, so that it never outlives the process that started it.
+// Serve listens on a free loopback port and passes the address to ready. It returns when until reaches
+// EOF, so that the server never outlives its parent process.
 func Serve(ready func(address string) error, until io.Reader) (err error) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -88,7 +89,7 @@ func Serve(ready func(address string) error, until io.Reader) (err error) {
 	}
 	defer func() { err = errors.Join(err, loop.Stop()) }()
 	over := make(chan error, 2)
-	go func() { // Until the listener is closed.
+	go func() { // Runs until the listener is closed.
 		for {
 			c, err := ln.Accept()
 			if err == nil {
@@ -103,15 +104,14 @@ func Serve(ready func(address string) error, until io.Reader) (err error) {
 	if err := ready(ln.Addr().String()); err != nil {
 		return errors.Join(err, ln.Close())
 	}
-	go func() { // Until the parent process has ended.
+	go func() { // Runs until the parent process exits.
 		_, err := io.Copy(io.Discard, until)
 		over <- err
 	}()
 	return errors.Join(<-over, ln.Close())
 }
 
-// OnTraffic does the minimum that a message costs: one read, and one write to each of
-// the two users.
+// OnTraffic performs the minimum I/O for a message: one read, and one write to each user.
 func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	b, err := c.Peek(-1)
 	if err != nil {
@@ -143,7 +143,7 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	return gnet.None
 }
 
-// assign assigns a connection to its pair.
+// assign attaches a connection to the pair named in its Hello frame.
 func (s *server) assign(c gnet.Conn, hello []byte) *userConn {
 	number, side := binary.BigEndian.Uint32(hello), hello[4]
 	p := s.pairs[number]
@@ -157,7 +157,7 @@ func (s *server) assign(c gnet.Conn, hello []byte) *userConn {
 	return me
 }
 
-// forward forwards a message.
+// forward buffers the ack and the delivery of message m.
 func (me *userConn) forward(m []byte) {
 	me.seq++
 	me.done = append(AppendHeader(me.done, Done, 2*NumberBytes), m[:NumberBytes]...)
@@ -166,8 +166,7 @@ func (me *userConn) forward(m []byte) {
 	me.told = append(me.told, m[NumberBytes:]...)
 }
 
-// flush writes the collected output, first to the other user, because the delivery is
-// what is measured.
+// flush writes the buffered output. Deliveries go first, because delivery latency is the main metric.
 func (me *userConn) flush() (err error) {
 	if other := me.pair.conns[1-me.side]; other != nil && len(me.told) > 0 {
 		_, err = other.conn.Write(me.told)

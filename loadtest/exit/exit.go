@@ -7,21 +7,21 @@ import (
 	"fmt"
 )
 
-// A Code says how a load has ended. 3 and 5 are left out: a server ends with them.
+// A Code is an exit code of `kith load`. Codes 3 and 5 are reserved for the server.
 type Code int
 
-// The codes. loadtest/README.md lists them for users.
+// Exit codes, as documented in loadtest/README.md.
 const (
-	Held    Code = 0   // all that was checked has held
-	Wrong   Code = 1   // a message was lost, doubled or reordered, or another answer was wrong; also any error without a code
+	Held    Code = 0   // all checks passed
+	Wrong   Code = 1   // a correctness check failed; also the default for errors without a code
 	Usage   Code = 2   // the scenario or the flags are invalid
-	Refused Code = 4   // the server has refused a request of the load
-	Machine Code = 6   // this machine cannot do it: too few descriptors or ports
-	Missed  Code = 7   // the server was too slow for the objective, or for the rate
-	Server  Code = 8   // the server has died, hangs, or cannot be reached
-	Process Code = 9   // a load process has failed, cannot keep its schedule, or has another clock
+	Refused Code = 4   // the server rejected a request
+	Machine Code = 6   // too few file descriptors or ports
+	Missed  Code = 7   // the server missed the SLO or the target rate
+	Server  Code = 8   // the server is down, unresponsive or unreachable
+	Process Code = 9   // a load process failed, fell behind schedule or has clock skew
 	Result  Code = 10  // a result file cannot be read or written
-	Stopped Code = 130 // somebody has interrupted the load; shells use this number for Ctrl-C
+	Stopped Code = 130 // interrupted; the shell convention for Ctrl-C
 )
 
 // codeError is an error with an exit code.
@@ -32,12 +32,12 @@ type codeError struct {
 
 func (e codeError) Unwrap() error { return e.error }
 
-// Errorf is fmt.Errorf for an error with a code.
+// Errorf is like fmt.Errorf, but attaches an exit code.
 func Errorf(code Code, format string, args ...any) error {
 	return codeError{fmt.Errorf(format, args...), code}
 }
 
-// With gives an error a code, in place of any that it has. It returns nil for nil.
+// With attaches code to err, overriding any existing code. It returns nil if err is nil.
 func With(code Code, err error) error {
 	if err == nil {
 		return nil
@@ -45,7 +45,7 @@ func With(code Code, err error) error {
 	return codeError{err, code}
 }
 
-// Of returns the code of an error. Of joined errors, the first one with a code decides.
+// Of returns the first exit code in err's tree. It returns Held for nil, and Wrong if there is no code.
 func Of(err error) Code {
 	if err == nil {
 		return Held

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A fault breaks something, waits, and repairs it.
+// A fault is a failure scenario. Its do function injects the failure, waits, and repairs it.
 type fault struct {
 	name   string
-	weight int // those that take long are rare
+	weight int // relative frequency; lower for slow faults
 	do     func(*injection)
 }
 
@@ -45,15 +45,17 @@ var faults = []fault{
 }
 
 const (
-	// brief bounds a fault at a follower, and election one that ends at any moment of an election.
+	// brief is the maximum duration of a follower fault. election is the maximum duration of a fault that
+	// should end mid-election.
 	brief, election = 600 * time.Millisecond, 1200 * time.Millisecond
-	// long is after how long a node has sent its people away, and the others have trimmed their logs.
+	// long is enough time for an isolated node to disconnect its clients, and for the other nodes to
+	// truncate their logs.
 	long = 7 * time.Second
 	// starting is about how long a server takes to start.
 	starting = 300 * time.Millisecond
-	// noticeDisk is how long a server takes to measure its disk.
+	// noticeDisk is how long a server takes to detect low disk space.
 	noticeDisk = time.Second
-	// lowBytes is less than storage.min_free_bytes, and enough to go on.
+	// lowBytes is below storage.min_free_bytes, but leaves enough space to keep running.
 	lowBytes = 64 << 20
 )
 
@@ -62,13 +64,14 @@ type injection struct {
 	*testbed
 	leader, victim *node
 	leads          bool          // the victim is the leader
-	duration       time.Duration // at least
-	failover       time.Duration // 0: none was measured
+	duration       time.Duration // minimum duration
+	failover       time.Duration // 0 if not measured
 }
 
 func (i *injection) rest() []*node { return i.others(i.victim) }
 
-// awaitFailover waits until the others work without the victim. Sometimes it ends earlier, so that the victim returns in the midst of that.
+// awaitFailover waits until the cluster serves requests without the victim. One time in four it returns
+// early, so that the victim comes back mid-failover.
 func (i *injection) awaitFailover() {
 	end := time.Now().Add(i.duration)
 	defer func() { i.sleep(time.Until(end)) }()
@@ -87,7 +90,7 @@ func (i *injection) awaitFailover() {
 	}
 }
 
-// awaitService waits until a new message is acknowledged, and returns the longest time without any.
+// awaitService waits until a new message is acknowledged, and returns the longest gap between acks.
 func (i *injection) awaitService() (silence time.Duration) {
 	if i.err == nil {
 		silence, i.err = i.load.LongestStall()
@@ -103,7 +106,8 @@ func (i *injection) killTwice() {
 	i.victim.start()
 }
 
-// killLong makes a node need a copy, and kills it again at about the time when it fetches that.
+// killLong keeps a node down until it needs a full copy of the store, then kills it again around the time
+// of the transfer.
 func (i *injection) killLong() {
 	i.duration = long
 	i.victim.kill()
@@ -119,7 +123,7 @@ func (i *injection) killTwo() {
 	i.victim.kill()
 	i.upTo(election)
 	second.kill()
-	i.victim.start() // It may lack what the other two have acknowledged.
+	i.victim.start() // It may be missing acknowledged entries.
 	i.awaitService()
 	second.start()
 }
@@ -129,7 +133,7 @@ func (i *injection) term() {
 	n.mayEnd = true
 	n.signal(syscall.SIGTERM)
 	if i.await("the node to stop", n.ended); i.err == nil && !n.process.ProcessState.Success() {
-		i.must(fmt.Errorf("%s has stopped with %v", n.name, n.process.ProcessState))
+		i.must(fmt.Errorf("%s exited with %v", n.name, n.process.ProcessState))
 	}
 	n.kill()
 	i.awaitFailover()
@@ -147,7 +151,7 @@ func (i *injection) isolate() {
 	i.awaitFailover()
 }
 
-// cutOneLink parts the leader and one follower, who both still reach the third node.
+// cutOneLink partitions the leader from one follower. Both can still reach the third node.
 func (i *injection) cutOneLink() {
 	i.leads = false
 	defer i.partition(routesBetween(i.leader, i.others(i.leader)[i.random.IntN(nodeCount-1)]))()
@@ -161,7 +165,8 @@ func (i *injection) cutAll() {
 	i.upTo(election)
 }
 
-// powerLossAll leaves only what was synced. Two nodes must have everything: the third one comes back later.
+// powerLossAll drops unsynced writes on all nodes. Two nodes must then restore service without data loss
+// before the third restarts.
 func (i *injection) powerLossAll() {
 	i.leads = true
 	for _, n := range i.nodes {
@@ -179,7 +184,7 @@ func (i *injection) powerLossAll() {
 
 func (i *injection) diskFails() {
 	i.victim.failDisk()
-	i.await("the node to end because of its disk", i.victim.ended)
+	i.await("the node to exit after a disk failure", i.victim.ended)
 	i.awaitFailover()
 	i.victim.reboot()
 }
@@ -190,7 +195,7 @@ func (i *injection) diskFrozen() {
 	i.victim.thaw()
 }
 
-// diskFull leaves no byte. The node may end, or go on in the files that it has reserved.
+// diskFull fills the disk completely. The node may exit, or keep writing to preallocated files.
 func (i *injection) diskFull() {
 	n := i.victim
 	n.mayEnd = true
@@ -198,7 +203,7 @@ func (i *injection) diskFull() {
 	i.upTo(2 * noticeDisk)
 	i.awaitFailover()
 	free()
-	i.await("the node to end, or to see that it has room", func() bool {
+	i.await("the node to exit or detect free space", func() bool {
 		return n.ended() || i.hasRoom(n)
 	})
 	if n.ended() {
@@ -217,7 +222,7 @@ func (i *injection) hasRoom(n *node) bool {
 	return false
 }
 
-// replaceWithEmpty replaces a node by one with its name and an empty folder.
+// replaceWithEmpty wipes a node's data directory and rejoins the node under the same name.
 func (i *injection) replaceWithEmpty() {
 	i.victim.kill()
 	i.must(os.RemoveAll(i.victim.DataDir))

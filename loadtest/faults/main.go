@@ -1,11 +1,11 @@
-// Command faults repeatedly injects faults into a cluster of real nodes under load, and fails if
-// any message is lost.
+// Command faults repeatedly injects faults into a cluster of real nodes under load, and fails if any
+// message is lost. It requires root.
 //
-// Each node has a network namespace and an ext4 disk of its own. This program is the router between them, and runs in
-// namespaces of its own, so the kernel removes all links, mounts and loop devices however it ends. It needs root.
+// Each node has its own network namespace and ext4 disk, and this program routes between them. It runs in
+// private namespaces, so the kernel removes all links, mounts and loop devices even if it crashes.
 //
-// After each fault all nodes must serve again, and the load's oracle must have every message once and in order. Now and
-// then the stores are compared, and at the end the whole history is read from each node.
+// After each fault, all nodes must recover and every message must arrive exactly once and in order. The
+// stores are compared periodically, and at the end the full history is verified on every node.
 package main
 
 import (
@@ -31,24 +31,25 @@ import (
 )
 
 var (
-	program = flag.String("kith", "bin/kith", "the program to try")
-	count   = flag.Int("faults", 1000, "how many faults")
-	only    = flag.String("only", "", "names of faults with commas between them; default: all")
-	seed    = flag.Uint64("seed", 0, "chooses the faults, but not how the nodes take turns; default: any")
-	pace    = flag.Duration("pace", 20*time.Millisecond, "the time between two bursts of about two messages")
-	inside  = flag.String("inside", "", "the folder of the run; set by this program when it has made its namespaces")
+	program = flag.String("kith", "bin/kith", "Kith binary to test")
+	count   = flag.Int("faults", 1000, "number of faults to inject")
+	only    = flag.String("only", "", "comma-separated fault names (default all)")
+	seed    = flag.Uint64("seed", 0, "seed for the fault sequence; node timing remains nondeterministic (default current time)")
+	pace    = flag.Duration("pace", 20*time.Millisecond, "interval between bursts of 1 to 3 messages")
+	inside  = flag.String("inside", "", "internal: working directory of the re-executed process")
 )
 
 const (
-	// compareEvery is after how many faults the stores are compared. More often than a copy replaces one.
+	// compareEvery is the number of faults between store comparisons. It is low so that a divergence is
+	// found before a full copy overwrites it.
 	compareEvery = 10
-	// showEvery is after how many faults a line is printed.
+	// showEvery is the number of faults between progress lines.
 	showEvery = 50
 )
 
 func main() {
 	flag.Parse()
-	runtime.LockOSThread() // Children are killed when the thread ends that has started them.
+	runtime.LockOSThread() // Pdeathsig fires when the parent thread exits.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	do := run
 	if *inside == "" {
@@ -61,11 +62,12 @@ func main() {
 	}
 }
 
-// reexecInNamespaces runs this program again in new namespaces. It keeps the logs if that fails.
+// reexecInNamespaces re-executes this program in new mount and network namespaces. It keeps the logs if
+// the run fails.
 func reexecInNamespaces(ctx context.Context) error {
 	for _, tool := range []string{"ip", "unshare", "nsenter", "mount", "mkfs.ext4", "fsfreeze"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
-			return errors.New("this needs root, and the packages iproute2, util-linux and e2fsprogs")
+			return errors.New("root and the packages iproute2, util-linux and e2fsprogs are required")
 		}
 	}
 	dir, err := os.MkdirTemp("", "kith-faults-")
@@ -76,7 +78,7 @@ func reexecInNamespaces(ctx context.Context) error {
 	cmd.Stdout, cmd.Stderr, cmd.Cancel = os.Stdout, os.Stderr, func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil && ctx.Err() == nil {
-		return fmt.Errorf("the faults and what the nodes have said are in %s", filepath.Join(dir, logName))
+		return fmt.Errorf("see %s for the injected faults and node logs", filepath.Join(dir, logName))
 	}
 	return errors.Join(context.Cause(ctx), os.RemoveAll(dir))
 }
@@ -117,12 +119,13 @@ func run(ctx context.Context) (err error) {
 	r, err := s.load.End(ctx)
 	fmt.Printf("%d messages sent, %d acknowledged, %d delivered; lost %d, duplicated %d, reordered %d\n", r.Sent, r.Acked, r.Delivered, r.Lost, r.Duplicated, r.Reordered)
 	if err == nil {
-		fmt.Printf("People changed nodes: %+v\nThe stores are equal, and each node has the whole history.\n", *r.Moves)
+		fmt.Printf("Client failovers: %+v\nThe stores are identical, and every node has the full history.\n", *r.Moves)
 	}
 	return err
 }
 
-// expandByWeight returns each of some faults as often as its weight says.
+// expandByWeight returns the named faults, each repeated according to its weight. An empty names selects
+// all faults.
 func expandByWeight(names string) (deck []fault, err error) {
 	var known []string
 	for _, f := range faults {
@@ -132,13 +135,13 @@ func expandByWeight(names string) (deck []fault, err error) {
 	}
 	for name := range strings.SplitSeq(names, ",") {
 		if names != "" && !slices.Contains(known, name) {
-			return nil, fmt.Errorf("there is no fault %q, only %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("unknown fault %q; expected one of %s", name, strings.Join(known, ", "))
 		}
 	}
 	return deck, nil
 }
 
-// A tally has what is printed at the end.
+// A tally collects the statistics for the final summary.
 type tally struct {
 	began time.Time
 	of    map[string]*faultStats
@@ -147,7 +150,7 @@ type tally struct {
 // faultStats summarizes the injections of one kind of fault.
 type faultStats struct {
 	count, atLeader int
-	failovers       []time.Duration // the longest times without any acknowledgement
+	failovers       []time.Duration // longest gap between acks, per failover
 }
 
 func (t *tally) add(name string, b *injection) {
@@ -180,5 +183,5 @@ func (t *tally) print(copies int) {
 		}
 	}
 	row("all", all)
-	fmt.Printf("A failover is the longest time in which nobody got an acknowledgement.\n%v; nodes fetched %d copies of the store.\n", time.Since(t.began).Round(time.Second), copies)
+	fmt.Printf("Failover time is the longest gap between acks.\nRan for %v; nodes fetched %d copies of the store.\n", time.Since(t.began).Round(time.Second), copies)
 }

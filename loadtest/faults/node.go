@@ -22,13 +22,15 @@ import (
 
 const (
 	publicPort, internalPort, clusterPort = "8000", "8002", "8004"
-	// diskSize has room for two stores of an hour. Only what is written takes memory.
+	// diskSize fits two copies of the store after a one-hour run. The image is sparse, so only written
+	// blocks use memory.
 	diskSize = "2G"
-	// askFor bounds the wait for a node's status.
+	// askFor is the timeout for a status request.
 	askFor = time.Second
 )
 
-// settings make the store write files often, and a node that is away for seconds need a copy.
+// settings force frequent flushes, and keep the Raft log so short that a node needs a full copy of the
+// store after a few seconds offline.
 var settings = []string{
 	"tenants.bench.profile=bench", "listen.insecure=true", "max_connections=200", "max_unauthenticated=200", "http.max_conns=16",
 	"storage.mem_table_bytes=4MiB", "storage.min_free_bytes=128MiB", "cluster.log_retention_bytes=64KiB",
@@ -39,14 +41,14 @@ type node struct {
 	loadtest.Server
 	testbed        *testbed
 	name, ip       string
-	network, image string // files
+	network, image string // paths of the namespace file and disk image
 	disk           string // where the image is mounted
 	invitation     string
 
-	process *exec.Cmd // nil: it was stopped
+	process *exec.Cmd // nil while stopped
 	done    chan struct{}
-	mayEnd  bool   // its disk has failed or is full
-	thaw    func() // does nothing unless its disk is frozen
+	mayEnd  bool   // an exit is expected
+	thaw    func() // unfreezes the disk; no-op if it is not frozen
 }
 
 func (tb *testbed) newNode(dir string, number int) *node {
@@ -68,7 +70,7 @@ func (tb *testbed) newNode(dir string, number int) *node {
 
 func (n *node) mount() { n.testbed.run("mount", "--mkdir", "-o", "loop", n.image, n.disk) }
 
-// start starts the server, and does not wait for it.
+// start starts the server without waiting for it to be ready.
 func (n *node) start() {
 	if n.testbed.err != nil {
 		return
@@ -91,16 +93,16 @@ func (n *node) start() {
 		return
 	}
 	n.process, n.done, n.mayEnd = cmd, done, false
-	go func() { // It ends with the process.
+	go func() { // Runs until the process exits.
 		defer close(done)
 		for lines := bufio.NewScanner(said); lines.Scan(); {
-			_, _ = fmt.Fprintln(n.testbed.log, n.name, lines.Text()) // It only explains.
+			_, _ = fmt.Fprintln(n.testbed.log, n.name, lines.Text()) // Logging is best effort.
 		}
-		n.testbed.note("%s has ended: %v", n.name, cmd.Wait())
+		n.testbed.note("%s exited: %v", n.name, cmd.Wait())
 	}()
 }
 
-// join starts a node with an empty folder.
+// join gets an invitation from member and starts n, whose data directory must be empty.
 func (n *node) join(member *node) {
 	var i httpapi.Invitation
 	n.testbed.await("an invitation", func() bool {
@@ -110,7 +112,7 @@ func (n *node) join(member *node) {
 	n.start()
 }
 
-// status is zero if the node does not answer.
+// status returns the node's cluster status, or the zero value if it does not respond.
 func (n *node) status() (s cluster.Status) {
 	ctx, cancel := context.WithTimeout(n.testbed.ctx, askFor)
 	defer cancel()
@@ -122,7 +124,7 @@ func (n *node) status() (s cluster.Status) {
 
 func (n *node) signal(s syscall.Signal) {
 	if n.process != nil {
-		_ = n.process.Process.Signal(s) // If it has ended, await notices.
+		_ = n.process.Process.Signal(s) // await detects an exited process.
 	}
 }
 
@@ -135,7 +137,7 @@ func (n *node) ended() bool {
 	}
 }
 
-// paused reports whether no thread of the node is in a system call.
+// paused reports whether all of the node's threads have stopped.
 func (n *node) paused() bool {
 	if n.process == nil || n.ended() {
 		return true
@@ -147,24 +149,25 @@ func (n *node) paused() bool {
 	})
 }
 
-// kill is kill -9.
+// kill sends SIGKILL and waits for the node to exit.
 func (n *node) kill() {
 	if n.process == nil {
 		return
 	}
 	if n.ended() && !n.mayEnd {
-		n.testbed.must(fmt.Errorf("%s has ended by itself: %v", n.name, n.process.ProcessState))
+		n.testbed.must(fmt.Errorf("%s exited unexpectedly: %v", n.name, n.process.ProcessState))
 	}
 	n.signal(syscall.SIGKILL)
 	<-n.done
 	n.process = nil
 }
 
-// failDisk makes every later use of the disk fail, and drops what was not synced. The disk works again when it is mounted anew.
+// failDisk drops unsynced writes and makes all disk I/O fail until the disk is remounted.
 func (n *node) failDisk() {
 	const shutdown, noLogFlush = 0x8004587d, 2 // EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH
 	n.mayEnd = true
-	// An fsync that overlaps with the shutdown of ext4 may succeed although its data is dropped. No real power cut lets a program see that.
+	// Pause the node first. An fsync that races with the ext4 shutdown can succeed even though its data is
+	// dropped, which a real power loss never lets a program observe.
 	n.signal(syscall.SIGSTOP)
 	defer n.signal(syscall.SIGCONT)
 	n.testbed.await("the node to pause", n.paused)
@@ -175,7 +178,7 @@ func (n *node) failDisk() {
 	n.testbed.must(err)
 }
 
-// reboot starts a node whose disk has failed.
+// reboot remounts a failed disk and restarts the node.
 func (n *node) reboot() {
 	n.kill()
 	n.testbed.run("umount", n.disk)
@@ -183,7 +186,7 @@ func (n *node) reboot() {
 	n.start()
 }
 
-// fill takes all room on the disk but some bytes, until the returned function is called.
+// fill fills the disk until only left bytes remain. The returned function frees the space.
 func (n *node) fill(left int64) (free func()) {
 	name := filepath.Join(n.disk, "ballast")
 	f, err := os.Create(name)
@@ -205,8 +208,8 @@ func (n *node) fill(left int64) (free func()) {
 	return func() { n.testbed.must(os.Remove(name)) }
 }
 
-// freeze makes every write to the disk wait until thaw. A shell thaws it when its input ends, so also if this program is
-// killed: nothing ends a process that waits for a frozen disk.
+// freeze blocks all disk writes until thaw is called. A helper shell thaws the disk when its stdin closes,
+// even if this program crashes, because a process blocked on a frozen disk cannot be killed.
 func (n *node) freeze() {
 	cmd := exec.Command("sh", "-c", `trap '' PIPE; fsfreeze -f "$0" || exit; echo; read -r _; fsfreeze -u "$0"`, n.disk)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -216,7 +219,7 @@ func (n *node) freeze() {
 		n.testbed.must(err)
 		return
 	}
-	_, _ = out.Read(make([]byte, 1)) // Wait says if it has failed.
+	_, _ = out.Read(make([]byte, 1)) // Wait reports any failure.
 	n.thaw = func() {
 		n.thaw = func() {}
 		n.testbed.must(errors.Join(in.Close(), cmd.Wait()))

@@ -22,9 +22,9 @@ import (
 const (
 	nodeCount = 3
 	logName   = "log"
-	// waitTimeout bounds every wait for the cluster. A starved machine needs a fraction of it.
+	// waitTimeout limits each wait for the cluster. It is ample even on an overloaded machine.
 	waitTimeout = 40 * time.Second
-	// pollEvery is how often the nodes are asked meanwhile.
+	// pollEvery is the polling interval of await.
 	pollEvery = 40 * time.Millisecond
 )
 
@@ -33,7 +33,7 @@ const (
 type testbed struct {
 	ctx    context.Context
 	random *rand.Rand
-	log    *os.File // of all nodes, and of the faults
+	log    *os.File // combined node and fault log
 	nodes  []*node
 	load   *loadtest.Background
 	err    error
@@ -72,7 +72,7 @@ func (tb *testbed) close() {
 	}
 }
 
-// inject lets one fault happen, and waits until nothing is left of it.
+// inject runs one fault and waits for the cluster to recover fully.
 func (tb *testbed) inject(number int, f fault, t *tally) error {
 	leader := tb.awaitHealthy()
 	if tb.err != nil {
@@ -91,7 +91,7 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 	}
 	if tb.err != nil {
 		for _, n := range tb.nodes {
-			tb.note("%s says %+v", n.name, n.status())
+			tb.note("%s status: %+v", n.name, n.status())
 		}
 		return tb.err
 	}
@@ -99,9 +99,9 @@ func (tb *testbed) inject(number int, f fault, t *tally) error {
 	return nil
 }
 
-// awaitHealthy waits until each node says that all serve, with the same leader, which it returns.
+// awaitHealthy waits until all nodes report a healthy cluster and agree on the leader, which it returns.
 func (tb *testbed) awaitHealthy() (leader *node) {
-	tb.await("all nodes to serve", func() bool {
+	tb.await("all nodes to be ready", func() bool {
 		leader = nil
 		for _, n := range tb.nodes {
 			status := n.status()
@@ -116,7 +116,8 @@ func (tb *testbed) awaitHealthy() (leader *node) {
 	return leader
 }
 
-// compare does what `kith cluster check` does. It also looks for a loss that nodes repair by themselves, but slowly.
+// compare checks that the stores are identical, like `kith cluster check`. It also fails if a node had to
+// rebuild its search index, which is automatic but slow.
 func (tb *testbed) compare() error {
 	var c cluster.ComparisonResult
 	tb.await("a comparison of all stores", func() bool {
@@ -127,17 +128,17 @@ func (tb *testbed) compare() error {
 		tb.must(fmt.Errorf("the stores differ after entry %d: %v", c.Entry, c.Groups))
 	}
 	if tb.countLogged("because=stale") > 0 {
-		tb.must(errors.New("a search index did not fit its store, and was built anew"))
+		tb.must(errors.New("a search index was inconsistent with its store and had to be rebuilt"))
 	}
 	return tb.err
 }
 
-// copies returns how many copies of the store were fetched, apart from those at the beginning.
+// copies returns the number of full store transfers, excluding the initial joins.
 func (tb *testbed) copies() int {
 	return tb.countLogged("the copy of the store is complete") - (nodeCount - 1)
 }
 
-// countLogged returns how often the nodes have logged a text.
+// countLogged counts the occurrences of text in the log.
 func (tb *testbed) countLogged(text string) int {
 	all, err := os.ReadFile(tb.log.Name())
 	tb.must(err)
@@ -148,16 +149,16 @@ func (tb *testbed) others(but *node) []*node {
 	return slices.DeleteFunc(slices.Clone(tb.nodes), func(n *node) bool { return n == but })
 }
 
-// await waits for a condition. It fails if a node ends that has no reason to.
+// await polls until done returns true. It fails on timeout or if a node exits unexpectedly.
 func (tb *testbed) await(what string, done func() bool) {
 	for end := time.Now().Add(waitTimeout); tb.err == nil && !done(); tb.sleep(pollEvery) {
 		for _, n := range tb.nodes {
 			if n.process != nil && n.ended() && !n.mayEnd {
-				tb.must(fmt.Errorf("%s has ended by itself: %v", n.name, n.process.ProcessState))
+				tb.must(fmt.Errorf("%s exited unexpectedly: %v", n.name, n.process.ProcessState))
 			}
 		}
 		if time.Now().After(end) {
-			tb.must(fmt.Errorf("waited %v for %s", waitTimeout, what))
+			tb.must(fmt.Errorf("timed out after %v waiting for %s", waitTimeout, what))
 		}
 	}
 }
@@ -170,18 +171,17 @@ func (tb *testbed) sleep(d time.Duration) {
 	}
 }
 
-// upTo waits for a random time.
+// upTo sleeps for a random duration below d.
 func (tb *testbed) upTo(d time.Duration) { tb.sleep(time.Duration(tb.random.Int64N(int64(d)))) }
 
 func (tb *testbed) must(err error) { tb.err = cmp.Or(tb.err, err) }
 
 func (tb *testbed) note(format string, args ...any) {
-	_, _ = fmt.Fprintf(tb.log, "time=%s %s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), fmt.Sprintf(format, args...)) // It only explains.
+	_, _ = fmt.Fprintf(tb.log, "time=%s %s\n", time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), fmt.Sprintf(format, args...)) // Logging is best effort.
 }
 
 func (tb *testbed) run(args ...string) { tb.runWithInput("", args...) }
 
-// runWithInput runs a command with an input.
 func (tb *testbed) runWithInput(input string, args ...string) {
 	if tb.err != nil {
 		return
@@ -196,7 +196,7 @@ func (tb *testbed) runWithInput(input string, args ...string) {
 // route is the connection from one node to another.
 type route struct{ from, to *node }
 
-// routesBetween returns the ways between a node and some others.
+// routesBetween returns the routes in both directions between n and each node in others.
 func routesBetween(n *node, others ...*node) (routes []route) {
 	for _, other := range others {
 		routes = append(routes, route{n, other}, route{other, n})
@@ -204,8 +204,8 @@ func routesBetween(n *node, others ...*node) (routes []route) {
 	return routes
 }
 
-// partition drops all packets of some ways, without telling anybody, until the returned function is called. The connections that
-// are made in the other direction go on, and so do those of people.
+// partition silently drops all packets on routes until heal is called. Client connections and connections
+// dialed in the opposite direction are unaffected.
 func (tb *testbed) partition(routes []route) (heal func()) {
 	change := func(verb string) {
 		var rules strings.Builder

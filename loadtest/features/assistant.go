@@ -22,18 +22,19 @@ import (
 )
 
 const (
-	// AssistantName is the assistant that the server of such a load must have, with the fake model as its model.
+	// AssistantName is the name of the assistant that the server under test must configure, backed by the
+	// fake model.
 	AssistantName = "load"
-	// MaxPieces bounds the pieces of an answer, so that its message has all of it.
+	// MaxPieces limits the chunks per answer, so that the answer fits in one message.
 	MaxPieces = 800
-	// maxUnsignalled bounds the end of an answer that comes only with its message, in bytes: the 200 characters that the review
-	// holds back, and what has come since the last signal.
+	// maxUnsignalled is how many trailing bytes of an answer may arrive only in the final message. It
+	// covers the 200 characters that moderation holds back and the text since the last signal.
 	maxUnsignalled = 1 << 10
-	// dialers is the number of people who connect at once.
+	// dialers limits concurrent connection attempts.
 	dialers = 32
 )
 
-// An assistantLoad is a load of answers in progress. Each person has a goroutine: the server does much more for a piece than they do.
+// An assistantLoad is a running assistant workload.
 type assistantLoad struct {
 	plan   loadtest.Plan
 	server *loadtest.Server
@@ -42,14 +43,14 @@ type assistantLoad struct {
 	run    uint32
 }
 
-// An asker is a person with a direct conversation with the assistant.
+// An asker is a user in a direct conversation with the assistant.
 type asker struct {
 	*client.Client
 	name         string
 	conversation uint64
-	questions    []uint64 // their seqs
+	questions    []uint64 // seqs of the questions
 	answers      []string
-	gaps         int // in the pieces of all of them
+	gaps         int // gaps in the chunks of all answers
 
 	mu     sync.Mutex // guards the field below
 	stream *answerStream
@@ -58,9 +59,9 @@ type asker struct {
 // answerStream holds the signals and events that a user has received since their last question.
 type answerStream struct {
 	asked    time.Time
-	first    time.Duration // until the first piece
+	first    time.Duration // time to first chunk
 	pieces   []*pb.AnswerChunk
-	messages []*pb.MessageSent // of the assistant
+	messages []*pb.MessageSent // sent by the assistant
 	ended    chan struct{}     // closed by AnswerEnded
 	ends     int
 }
@@ -69,17 +70,17 @@ type answerStream struct {
 type burst struct {
 	cpu     time.Duration
 	signals int
-	most    int // requests that were open at the model at once
+	most    int // peak concurrent model requests
 	first   *hdrhistogram.Histogram
 }
 
-// Assistant measures answers that stream at once, each in a direct conversation. Everybody asks three times: for an endless
-// answer, which is stopped when the memory was read; for a short one; and for a long one. The difference between the
-// last two is the cost of the pieces.
+// Assistant measures concurrently streaming answers, one per direct conversation. Each user requests three
+// answers: an endless one, which is stopped after memory is measured, a short one and a long one. The CPU
+// difference between the last two gives the cost per chunk.
 func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *fake.Server) (*loadtest.Report, error) {
 	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
 	defer l.close()
-	shown := p.Progress.Running("connecting", loadtest.JoinTimeout, nil)
+	shown := p.Progress.Running("ramping up", loadtest.JoinTimeout, nil)
 	if err := l.forEach(ctx, dialers, shown, l.connect); err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *
 		return nil, err
 	}
 	profiled := make(chan error, 1)
-	go func() { profiled <- l.profile(ctx) }() // It ends with the profile.
+	go func() { profiled <- l.profile(ctx) }()
 	long, err := l.runBurst(ctx, "long answers", p.Pieces)
 	if err = errors.Join(err, <-profiled); err != nil {
 		return nil, err
@@ -106,16 +107,17 @@ func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *
 	}
 	r.compare(short, long)
 	report, err := p.Report(ctx, s, r)
-	report.Time("", "first signal after", long.first) // With the time until the review lets the first characters go.
+	report.Time("", "time to first chunk", long.first) // Includes the moderation holdback.
 	return report, err
 }
 
-// forEach does something for each person, for so many at once. Meanwhile it calls look again and again.
+// forEach runs do for every user, at most atOnce at a time, and calls look periodically until all are
+// done.
 func (l *assistantLoad) forEach(ctx context.Context, atOnce int, look func(), do func(ctx context.Context, n int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(atOnce)
 	done := make(chan error, 1)
-	go func() { // It ends with the last person, or with the first error.
+	go func() {
 		for n := 0; n < len(l.askers) && ctx.Err() == nil; n++ {
 			group.Go(func() error {
 				if err := do(ctx, n); err != nil {
@@ -136,7 +138,7 @@ func (l *assistantLoad) forEach(ctx context.Context, atOnce int, look func(), do
 	}
 }
 
-// connect connects a person, who agrees and opens the conversation.
+// connect connects user n, gives consent and opens the conversation with the assistant.
 func (l *assistantLoad) connect(ctx context.Context, n int) error {
 	a := &asker{name: loadtest.UserName(n), stream: &answerStream{ended: make(chan struct{})}}
 	token, err := l.server.Token(a.name)
@@ -159,7 +161,8 @@ func (l *assistantLoad) connect(ctx context.Context, n int) error {
 	return err
 }
 
-// measureMemory measures the memory of endless answers while all of them stream, and stops them.
+// measureMemory starts an endless answer for every user, measures memory per stream, and stops the
+// answers.
 func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) error {
 	before, _, err := l.server.LiveBytes(ctx)
 	if err != nil {
@@ -171,7 +174,7 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 		if err := a.ask(ctx, l.run, "never stop"); err != nil {
 			return err
 		}
-		return loadtest.Until(ctx, "the first piece", func() bool { h := a.received(); return len(h.pieces) > 0 || h.ends > 0 })
+		return loadtest.Until(ctx, "the first chunk", func() bool { h := a.received(); return len(h.pieces) > 0 || h.ends > 0 })
 	}); err != nil {
 		return err
 	}
@@ -180,7 +183,7 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 		return err
 	}
 	if open := l.model.Open(); open != len(l.askers) {
-		return fmt.Errorf("%d answers stream at once, and not %d", open, len(l.askers))
+		return fmt.Errorf("%d answers are streaming concurrently, expected %d", open, len(l.askers))
 	}
 	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), rss
 	if err := l.forEach(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
@@ -193,10 +196,10 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 	}); err != nil {
 		return err
 	}
-	return loadtest.Until(ctx, "the end of the stopped requests at the model", func() bool { return l.model.Open() == 0 })
+	return loadtest.Until(ctx, "the stopped model requests to close", func() bool { return l.model.Open() == 0 })
 }
 
-// runBurst lets everybody ask for an answer of so many pieces after the first.
+// runBurst has every user request an answer with the given number of extra chunks.
 func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (v burst, err error) {
 	before, err := l.server.Usage(ctx)
 	if err != nil {
@@ -217,7 +220,7 @@ func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (
 	for _, a := range l.askers {
 		if h := a.received(); len(h.pieces) > 0 {
 			v.signals += len(h.pieces)
-			_ = v.first.RecordValue(min(h.first, time.Hour).Microseconds()) // It is in the range.
+			_ = v.first.RecordValue(min(h.first, time.Hour).Microseconds()) // The value is clamped to the range.
 		}
 	}
 	return v, err
@@ -230,7 +233,7 @@ func (l *assistantLoad) profile(ctx context.Context) error {
 	return l.server.Profile(ctx, l.plan.Profile, max(time.Second, time.Duration(l.plan.Pieces)*l.plan.Pace))
 }
 
-// checkHistory checks that the history has one answer to each question: the one that the person has received.
+// checkHistory verifies that user n's history contains exactly the answers that the user received.
 func (l *assistantLoad) checkHistory(ctx context.Context, n int) error {
 	a, page := l.askers[n], &pb.HistoryResponse{}
 	if err := a.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: a.conversation}, page); err != nil {
@@ -243,7 +246,7 @@ func (l *assistantLoad) checkHistory(ctx context.Context, n int) error {
 		}
 	}
 	if !slices.Equal(stored, a.answers) {
-		return fmt.Errorf("the history has %d answers, which are not the %d that were received", len(stored), len(a.answers))
+		return fmt.Errorf("the %d answers in the history do not match the %d received", len(stored), len(a.answers))
 	}
 	return nil
 }
@@ -256,7 +259,7 @@ func (l *assistantLoad) close() {
 	}
 }
 
-// counted returns what the fake model answers to "count to n".
+// counted returns the fake model's response to "count to n".
 func counted(n int) string {
 	text := []byte(fake.Preface)
 	for i := range n {
@@ -280,7 +283,7 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	return err
 }
 
-// receive takes an event or a signal. One that cannot be decoded is missed by check.
+// receive records an event or signal. It drops malformed ones, which check then treats as missing.
 func (a *asker) receive(e *pb.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -309,34 +312,35 @@ func (a *asker) await(ctx context.Context, timeout time.Duration, ending pb.Gene
 	select {
 	case <-a.received().ended:
 	case <-time.After(timeout):
-		return fmt.Errorf("the answer has not ended after %v", timeout)
+		return fmt.Errorf("the answer did not finish within %v", timeout)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	text, gaps, err := a.received().check(a.questions[len(a.questions)-1], ending)
 	a.gaps += gaps
 	if a.answers = append(a.answers, text); err == nil && !right(text) {
-		return fmt.Errorf("the answer %.80q is not what the model has said", text)
+		return fmt.Errorf("the answer %.80q does not match the model's output", text)
 	}
 	return err
 }
 
-// check returns the text of an answer that has ended as one labelled message, in which each piece stands at its offset, once
-// and in order. A gap is counted and is no fault, because signals may be lost. The fake model's texts are ASCII, so offsets count bytes.
+// check verifies that the answer ended as exactly one labeled message, and that each chunk arrived once,
+// in order, and matches the message at its offset. Gaps are only counted, because signals may be lost. The
+// fake model emits ASCII, so offsets are byte offsets.
 func (s answerStream) check(question uint64, ending pb.Generated_Ending) (text string, gaps int, _ error) {
 	if len(s.messages) != 1 || s.ends != 1 {
-		return "", 0, fmt.Errorf("the answer has %d messages and has ended %d times", len(s.messages), s.ends)
+		return "", 0, fmt.Errorf("the answer has %d messages and %d end signals, expected one of each", len(s.messages), s.ends)
 	}
 	label, at := s.messages[0].Generated, 0
 	if label.GetEnding() != ending {
-		return "", 0, fmt.Errorf("the answer has ended as %v, and not as %v", label.GetEnding(), ending)
+		return "", 0, fmt.Errorf("the answer ended as %v, expected %v", label.GetEnding(), ending)
 	}
 	text = s.messages[0].Content.GetText().GetText()
 	for _, p := range s.pieces {
 		there := text[min(int(p.Offset), len(text)):]
-		outgrown := label.More && strings.HasPrefix(p.Text, there) // The message has only the beginning of an endless answer.
+		outgrown := label.More && strings.HasPrefix(p.Text, there) // An endless answer's message is truncated.
 		if p.Question != question || p.Attempt != 1 || int(p.Offset) < at || !strings.HasPrefix(there, p.Text) && !outgrown {
-			return "", 0, fmt.Errorf("after %d bytes of the answer to %d comes the piece %v, which is not in its message there", at, question, p)
+			return "", 0, fmt.Errorf("at byte %d of the answer to question %d, chunk %v does not match the final message", at, question, p)
 		}
 		if int(p.Offset) > at {
 			gaps++

@@ -16,11 +16,11 @@ func TestAnswerStream_DetectsInconsistentChunks(t *testing.T) {
 		"nothing":        {func(*answerStream) {}, "0 gaps, <nil>"},
 		"a long answer":  {func(h *answerStream) { h.messages[0].Generated.More, h.pieces[1].Text = true, "two three four" }, "0 gaps, <nil>"},
 		"a lost piece":   {func(h *answerStream) { h.pieces = h.pieces[1:] }, "1 gaps, <nil>"},
-		"a piece twice":  {func(h *answerStream) { h.pieces = append(h.pieces, h.pieces[1]) }, "not in its message"},
-		"a wrong piece":  {func(h *answerStream) { h.pieces[1].Text = "too " }, "not in its message"},
-		"a new attempt":  {func(h *answerStream) { h.pieces[1].Attempt = 2 }, "not in its message"},
+		"a piece twice":  {func(h *answerStream) { h.pieces = append(h.pieces, h.pieces[1]) }, "does not match the final message"},
+		"a wrong piece":  {func(h *answerStream) { h.pieces[1].Text = "too " }, "does not match the final message"},
+		"a new attempt":  {func(h *answerStream) { h.pieces[1].Attempt = 2 }, "does not match the final message"},
 		"two messages":   {func(h *answerStream) { h.messages = append(h.messages, h.messages[0]) }, "2 messages"},
-		"no label":       {func(h *answerStream) { h.messages[0].Generated = nil }, "has ended as"},
+		"no label":       {func(h *answerStream) { h.messages[0].Generated = nil }, "answer ended as"},
 		"too few pieces": {func(h *answerStream) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "1 gaps, <nil>"},
 	} {
 		h := &answerStream{

@@ -20,30 +20,30 @@ import (
 )
 
 const (
-	// MaxFileUsers bounds the users of a load with files. Each has a goroutine and two connections.
+	// MaxFileUsers limits the users of the files workload. Each needs a goroutine and two connections.
 	MaxFileUsers = 200
-	// fillers is the number of uploads at once with which a server is filled: they share their commits.
+	// fillers is the number of concurrent uploads during preloading, which lets them share commits.
 	fillers = 32
-	// filesOfFiller is how many of them one person uploads: a million files are those of many people, and fit every quota.
+	// filesOfFiller is the number of preloaded files per user. It is low enough to fit any quota.
 	filesOfFiller = 100
-	// fillBytes is the size of such a file.
+	// fillBytes is the size of a preloaded file.
 	fillBytes = 64
-	// FileConnections is what a load with files needs for HTTP besides a connection for each user.
+	// FileConnections is the number of HTTP connections that the workload needs in addition to one per
+	// user.
 	FileConnections = 2 * fillers
-	// probeEvery is the pause between two texts that show what files do to messages.
+	// probeEvery is the pause between the text messages that measure how transfers affect latency.
 	probeEvery = 5 * time.Millisecond
-	// longestTransfer is the end of the histograms.
+	// longestTransfer is the histograms' maximum value.
 	longestTransfer = time.Hour
 )
 
-// A filesLoad is a load with files in progress. Unlike the others it has a goroutine for each user: the
-// bytes cost much more than that.
+// A filesLoad is a running files workload.
 type filesLoad struct {
 	plan    loadtest.Plan
 	server  *loadtest.Server
 	samples *samples
 	pairs   []*userPair
-	probe   *userPair // sends only texts
+	probe   *userPair // sends only text messages
 	run     uint32
 	next    atomic.Uint64 // the number of the last file
 }
@@ -53,10 +53,10 @@ type userPair struct {
 	clients      [2]*client.Client
 	tokens       [2]string
 	conversation uint64
-	arrived      chan *pb.Event // the sender's messages, at the recipient; one is in flight
+	arrived      chan *pb.Event // messages seen by the recipient, one at a time
 }
 
-// A round is what has happened in one part of a load.
+// A round holds the measurements of one phase.
 type round struct {
 	mu                     sync.Mutex // guards the histograms
 	upload, download, text *hdrhistogram.Histogram
@@ -65,19 +65,20 @@ type round struct {
 	peakRSS                uint64
 }
 
-// Files measures users who upload files and send them to others, who fetch them and compare every byte.
-// Two more exchange texts: first alone, for as long as the warm-up, then among the files.
+// Files measures uploading, sending and downloading files, and verifies every downloaded byte. An extra
+// pair of users measures text message latency, first on an idle server for Plan.Warmup and then during the
+// transfers.
 func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 	if p.Users < 2 || p.Users%2 != 0 || p.Users > MaxFileUsers {
-		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and from 2 to %d", p.Users, MaxFileUsers)
+		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and between 2 and %d", p.Users, MaxFileUsers)
 	}
 	l := &filesLoad{plan: p, server: s, run: rand.Uint32()}
 	var err error
 	if l.samples, err = newSamples(p); err != nil {
 		return nil, err
 	}
-	if err := l.fill(ctx); err != nil { // First, because it may take longer than a token lasts.
-		return nil, fmt.Errorf("fill the server: %w", err)
+	if err := l.fill(ctx); err != nil { // Preload first, since it can outlast a token.
+		return nil, fmt.Errorf("preload files: %w", err)
 	}
 	defer l.close()
 	for i := range p.Users/2 + 1 {
@@ -89,7 +90,7 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	if _, err := l.round(ctx, "warming up", p.Warmup, l.pairs[1:]); err != nil {
 		return nil, err
 	}
-	quiet, err := l.round(ctx, "only texts", p.Warmup, nil)
+	quiet, err := l.round(ctx, "text baseline", p.Warmup, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -99,10 +100,10 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	}
 	p.Progress.Clear()
 	r, err := p.Report(ctx, s, newFilesReport(quiet, busy, l.samples.bytes))
-	r.Time("upload_", "uploaded after", busy.upload)
-	r.Time("download_", "fetched after", busy.download)
-	r.Time("quiet_", "texts without files", quiet.text)
-	r.Time("", "texts among files", busy.text)
+	r.Time("upload_", "upload latency", busy.upload)
+	r.Time("download_", "download latency", busy.download)
+	r.Time("quiet_", "message latency, baseline", quiet.text)
+	r.Time("", "message latency under load", busy.text)
 	return r, err
 }
 
@@ -121,14 +122,14 @@ func (l *filesLoad) connectPair(ctx context.Context, n int) (err error) {
 			if i == 1 && e.By == names[0] && e.Type == messageSent {
 				select {
 				case c.arrived <- e:
-				default: // Then send finds another one than it waits for.
+				default: // send reports the resulting mismatch.
 				}
 			}
 		}}); err != nil {
 			return fmt.Errorf("connect %s: %w", name, err)
 		}
 	}
-	for i := range names { // Both open it, because a stranger can send only a request.
+	for i := range names { // Both users open the chat, or it would be a message request.
 		opened := &pb.OpenDirectResponse{}
 		if err := c.clients[i].Call(ctx, "Directs.Open", &pb.OpenDirectRequest{UserId: names[1-i]}, opened); err != nil {
 			return fmt.Errorf("open the conversation of %s: %w", names[i], err)
@@ -148,10 +149,10 @@ func (l *filesLoad) close() {
 	}
 }
 
-// fill uploads small files that are never sent.
+// fill preloads the server with Plan.Stored small files.
 func (l *filesLoad) fill(ctx context.Context) error {
 	var begun atomic.Int64
-	shown := l.plan.Progress.Stage("filling", l.plan.Stored)
+	shown := l.plan.Progress.Stage("preloading", l.plan.Stored)
 	return runParallel(ctx, fillers, func(ctx context.Context, i int) (err error) {
 		token := ""
 		for own, n := 0, begun.Add(1); err == nil && n <= int64(l.plan.Stored); own, n = own+1, begun.Add(1) {
@@ -169,10 +170,10 @@ func (l *filesLoad) fill(ctx context.Context) error {
 	})
 }
 
-// number returns one that no other file has, also of earlier runs: the server stores equal files once.
+// number returns a file number that is unique across runs, so that the server cannot deduplicate the file.
 func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 
-// round lets pairs begin files for some time, and waits for the last ones.
+// round has pairs transfer files for d, then waits for the transfers in progress.
 func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pairs []*userPair) (r *round, err error) {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
 	r = &round{upload: histogram(), download: histogram(), text: histogram()}
@@ -202,7 +203,7 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pai
 	return r, err
 }
 
-// chat sends texts, one at a time.
+// chat sends text messages one at a time and records their latency.
 func (l *filesLoad) chat(ctx context.Context, r *round, going func() bool) error {
 	for ; going(); time.Sleep(probeEvery) {
 		began := time.Now()
@@ -214,11 +215,11 @@ func (l *filesLoad) chat(ctx context.Context, r *round, going func() bool) error
 	return nil
 }
 
-// trackPeakMemory finds the most memory that the server takes.
+// trackPeakMemory polls the server's RSS and records the maximum.
 func (l *filesLoad) trackPeakMemory(ctx context.Context, r *round, going func() bool, shown func()) error {
 	s := *l.server
 	if s.PID != 0 {
-		s.Internal = "" // The kernel's answer costs the server nothing.
+		s.Internal = "" // Read /proc instead, which costs the server nothing.
 	}
 	for ; going(); time.Sleep(loadtest.ShowEvery) {
 		u, err := s.Usage(ctx)
@@ -231,7 +232,7 @@ func (l *filesLoad) trackPeakMemory(ctx context.Context, r *round, going func() 
 	return nil
 }
 
-// transfer takes one file from a sender to a recipient.
+// transfer uploads, sends, downloads and verifies one file.
 func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	n, began := l.number(), time.Now()
 	ref, err := client.Upload(ctx, l.server.HTTP, c.tokens[0], "load", l.samples.bytes, l.samples.open(n))
@@ -248,7 +249,7 @@ func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	if err = errors.Join(err, sent.UnmarshalVT(e.GetBody())); err != nil {
 		return err
 	}
-	ref = sent.Content.GetFile().GetMedia().GetRef() + sent.Content.GetImage().GetMedia().GetRef() // As the recipient knows it.
+	ref = sent.Content.GetFile().GetMedia().GetRef() + sent.Content.GetImage().GetMedia().GetRef() // Use the ref that the recipient sees.
 	place := fmt.Sprintf("%s?conversation_id=%d&seq=%d", ref, c.conversation, e.Seq)
 	began = time.Now()
 	body, err := client.Fetch(ctx, l.server.HTTP, c.tokens[1], place)
@@ -256,7 +257,7 @@ func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 		return fmt.Errorf("fetch a file: %w", err)
 	}
 	if err := errors.Join(compare(body, l.samples.open(n)), body.Close()); err != nil {
-		return fmt.Errorf("the file %s is not what was uploaded: %w", ref, err)
+		return fmt.Errorf("file %s does not match the upload: %w", ref, err)
 	}
 	if r.note(r.download, began); l.plan.Images {
 		return l.thumbnail(ctx, c, place)
@@ -264,7 +265,7 @@ func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	return nil
 }
 
-// thumbnail fetches what a chat shows of an image.
+// thumbnail downloads an image's thumbnail and checks that it is a JPEG.
 func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) error {
 	body, err := client.Fetch(ctx, l.server.HTTP, c.tokens[1], place+"&size=small")
 	if err != nil {
@@ -280,7 +281,7 @@ func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) er
 	return nil
 }
 
-// send sends a message, and returns it when the recipient has it.
+// send sends a message and returns its event once the recipient receives it.
 func (p *userPair) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
 	defer cancel()
@@ -291,11 +292,11 @@ func (p *userPair) send(ctx context.Context, content *pb.Content) (*pb.Event, er
 	select {
 	case e := <-p.arrived:
 		if e.Seq != sent.Seq {
-			return nil, fmt.Errorf("message %d of conversation %d has arrived instead of %d", e.Seq, p.conversation, sent.Seq)
+			return nil, fmt.Errorf("received message %d of conversation %d, expected %d", e.Seq, p.conversation, sent.Seq)
 		}
 		return e, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("message %d of conversation %d has not arrived: %w", sent.Seq, p.conversation, context.Cause(ctx))
+		return nil, fmt.Errorf("message %d of conversation %d was not delivered: %w", sent.Seq, p.conversation, context.Cause(ctx))
 	}
 }
 
@@ -303,10 +304,10 @@ func (r *round) note(h *hdrhistogram.Histogram, began time.Time) {
 	took := min(time.Since(began), longestTransfer)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_ = h.RecordValue(took.Microseconds()) // It is within the range.
+	_ = h.RecordValue(took.Microseconds()) // The value is clamped to the range.
 }
 
-// runParallel calls do n times at once, and waits for all. The first error ends the others.
+// runParallel runs do in n goroutines and waits for them. The first error cancels their context.
 func runParallel(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -5,8 +5,8 @@ import (
 	"kith/loadtest/result"
 )
 
-// A FilesReport is the result of a load with files. Each file was uploaded, sent, fetched and compared: any
-// fault ends the load. The server's usage includes that of the texts. Values that were not measured are null.
+// A FilesReport holds the results of the files workload. Server usage includes the text messages. Values
+// that were not measured are nil.
 type FilesReport struct {
 	Files          int64   `json:"files"`
 	FileBytes      int64   `json:"file_bytes"`
@@ -17,9 +17,9 @@ type FilesReport struct {
 	UploadP99Ms    *float64 `json:"upload_p99_ms"`
 	DownloadP50Ms  *float64 `json:"download_p50_ms"`
 	DownloadP99Ms  *float64 `json:"download_p99_ms"`
-	TextP50Ms      *float64 `json:"text_p50_ms"` // until a text is delivered, among the files
+	TextP50Ms      *float64 `json:"text_p50_ms"` // text delivery latency during transfers
 	TextP99Ms      *float64 `json:"text_p99_ms"`
-	QuietTextP50Ms *float64 `json:"quiet_text_p50_ms"` // without them
+	QuietTextP50Ms *float64 `json:"quiet_text_p50_ms"` // text delivery latency without transfers
 	QuietTextP99Ms *float64 `json:"quiet_text_p99_ms"`
 
 	CPUPerFile *float64 `json:"server_cpu_ms_per_file"`
@@ -44,17 +44,17 @@ func newFilesReport(quiet, busy *round, fileBytes int64) *FilesReport {
 
 // Checked implements loadtest.Details.
 func (*FilesReport) Checked() string {
-	return "Each file was fetched and compared."
+	return "Every file was downloaded and matched its upload."
 }
 
 // Figures implements loadtest.Details.
 func (r *FilesReport) Figures(all *result.Figures) {
-	all.Row("files", result.Count("files", "", r.Files), result.Fact("file_size", "each of", float64(r.FileBytes), result.Bytes))
-	all.Row("rate", result.Gain("rate", "files", r.Rate, result.PerSecond).AsHeadline("files"),
-		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).AsHeadline("in each direction"))
+	all.Row("files", result.Count("files", "", r.Files), result.Fact("file_size", "size", float64(r.FileBytes), result.Bytes))
+	all.Row("throughput", result.Gain("rate", "files", r.Rate, result.PerSecond).AsHeadline("files"),
+		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).AsHeadline("transfer rate in each direction"))
 	perFile := result.Known(r.CPUPerFile)
 	all.Row("server CPU", result.Cost("cpu_per_file", "per file", perFile, result.Milliseconds).AsHeadline("server CPU per file"),
 		result.Cost("cpu_per_mib", "per MiB", perFile*(1<<20)/float64(r.FileBytes), result.Milliseconds))
-	all.Row("server memory", result.Cost("quiet_memory", "before", result.Known(r.QuietRSS), result.Bytes),
-		result.Cost("memory", "at most", result.Known(r.PeakRSS), result.Bytes))
+	all.Row("server memory", result.Cost("quiet_memory", "baseline", result.Known(r.QuietRSS), result.Bytes),
+		result.Cost("memory", "peak", result.Known(r.PeakRSS), result.Bytes))
 }

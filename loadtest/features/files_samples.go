@@ -13,27 +13,27 @@ import (
 	"kith/loadtest"
 )
 
-// The widths of the images of a load, in pixels. The largest has 48 million, as the best phones make them.
+// Limits of the image width in pixels. The maximum gives 48 megapixels, like a high-end phone camera.
 const minWidth, maxWidth = 16, 8000
 
-// samples are the files of a load. Each is made from its number, once for the upload and once for the
-// comparison, so the load keeps none in memory.
+// samples generates test files deterministically from their numbers, so downloads can be verified without
+// keeping the files in memory.
 type samples struct {
 	bytes int64
-	photo []byte // nil: they are documents
-	table int    // where the image's table of quantization ends
+	photo []byte // template JPEG; nil for documents
+	table int    // end offset of the JPEG quantization table
 }
 
 func newSamples(p loadtest.Plan) (*samples, error) {
 	switch {
 	case !p.Images && p.Size < 1:
-		return nil, errors.New("a file needs at least one byte")
+		return nil, errors.New("--size must be at least 1 byte")
 	case !p.Images:
 		return &samples{bytes: int64(p.Size)}, nil
 	case p.Width < minWidth || p.Width > maxWidth:
-		return nil, fmt.Errorf("an image cannot be %d pixels wide; it must be from %d to %d", p.Width, minWidth, maxWidth)
+		return nil, fmt.Errorf("invalid image width %d: --width must be between %d and %d pixels", p.Width, minWidth, maxWidth)
 	}
-	// A gradient with grain has about as many bytes as a photo.
+	// A noisy gradient compresses about as well as a real photo.
 	photo := image.NewYCbCr(image.Rect(0, 0, p.Width, p.Width*3/4), image.YCbCrSubsampleRatio420)
 	grain := rand.New(rand.NewPCG(1, 1))
 	for i := range photo.Y {
@@ -50,8 +50,8 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 	return &samples{bytes: int64(file.Len()), photo: file.Bytes(), table: bytes.Index(file.Bytes(), []byte("\xff\xdb")) + tableEnd}, nil
 }
 
-// open returns a file. An image has its number in the last values of its table, which the server cannot
-// remove as it would a comment.
+// open returns the contents of file n. Images embed n in the quantization table, because the server would
+// strip a JPEG comment.
 func (s *samples) open(n uint64) io.Reader {
 	if s.photo == nil {
 		return noise(n, s.bytes)
@@ -60,17 +60,18 @@ func (s *samples) open(n uint64) io.Reader {
 	return io.MultiReader(bytes.NewReader(s.photo[:s.table-len(digits)]), bytes.NewReader(digits), bytes.NewReader(s.photo[s.table:]))
 }
 
-// noise returns bytes that depend only on a number. They begin with it, and so not as an image or a sound does.
+// noise returns size pseudorandom bytes seeded by n. They start with n in hex, so they are never detected
+// as an image or audio.
 func noise(n uint64, size int64) io.Reader {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], n)
 	return io.LimitReader(io.MultiReader(bytes.NewReader(fmt.Appendf(nil, "%016x", n)), rand.NewChaCha8(seed)), size)
 }
 
-// comparedAtOnce is the size of the two buffers of a comparison.
+// comparedAtOnce is the buffer size for compare.
 const comparedAtOnce = 32 << 10
 
-// compare returns an error unless two readers have the same bytes.
+// compare returns an error if the contents of got and want differ.
 func compare(got, want io.Reader) error {
 	a, b := make([]byte, comparedAtOnce), make([]byte, comparedAtOnce)
 	for at := 0; ; at += comparedAtOnce {
@@ -78,9 +79,9 @@ func compare(got, want io.Reader) error {
 		if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
 			return err
 		}
-		m, _ := io.ReadFull(want, b) // It only ends.
+		m, _ := io.ReadFull(want, b) // The only possible error is EOF.
 		if !bytes.Equal(a[:n], b[:m]) {
-			return fmt.Errorf("it differs within %d bytes from byte %d on", comparedAtOnce, at)
+			return fmt.Errorf("content differs in the %d bytes at offset %d", comparedAtOnce, at)
 		}
 		if n < comparedAtOnce {
 			return nil

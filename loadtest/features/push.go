@@ -23,46 +23,47 @@ import (
 )
 
 const (
-	// pushWait is the wait of the server before it pushes. It is shorter than usual, so that less idle time is measured.
+	// pushWait is the server's delay before sending a push. It is shorter than the default to reduce the
+	// idle time in the measurement.
 	pushWait = 300 * time.Millisecond
-	// afterRound is the time that the server has to end its work after the last message or push of a round.
+	// afterRound gives the server time to finish its work after a round.
 	afterRound = 2 * pushWait
-	// laterRounds is the number of measured rounds after the first one with pushes.
+	// laterRounds is the number of measured rounds after each user's first push.
 	laterRounds = 3
 )
 
-// PushSettings are the settings that the server of a load of notifications needs.
+// PushSettings returns the server settings that the push workload requires.
 func PushSettings() []string {
 	const at = "tenants." + loadtest.Tenant + ".push."
 	return []string{at + "insecure_endpoints=true", fmt.Sprint(at, "wait=", pushWait)}
 }
 
-// A PushReport is the result of a load of notifications. Each figure is for one receiver of one message.
+// A PushReport holds the results of the push workload.
 type PushReport struct {
 	Pushes  int       `json:"pushes"`
 	Without PushRound `json:"without_token"`
-	First   PushRound `json:"first_push"` // the badge is counted from nothing
+	First   PushRound `json:"first_push"` // includes computing the badge count from scratch
 	Later   PushRound `json:"later_push"`
 }
 
-// A PushRound says what a message costs for each receiver.
+// A PushRound is the server's cost per message and recipient.
 type PushRound struct {
 	CPU    float64 `json:"server_cpu_us"`
 	Fsyncs float64 `json:"fsyncs"`
 }
 
-// A pushLoad is a load of notifications in progress. The first plan.Users people have tokens, as many others have none, and
-// then come those who write: one for each dialog.
+// A pushLoad is a running push workload. Its users are, in order: plan.Users recipients with push tokens,
+// as many without tokens, and plan.Dialogs senders.
 type pushLoad struct {
 	plan      loadtest.Plan
 	server    *loadtest.Server
 	people    []*client.Client
-	writesTo  []uint64 // for each receiver, the conversation in which the first writer reaches them
+	writesTo  []uint64 // each recipient's conversation with the first sender
 	pushes    []atomic.Int64
 	allPushes atomic.Int64
 }
 
-// Push measures messages to people who are offline, at a fixed rate. In each round, everybody gets one message.
+// Push measures messages sent to offline users at a fixed rate. Each recipient gets one message per round.
 func Push(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.Report, error) {
 	l := &pushLoad{
 		plan: p, server: s, people: make([]*client.Client, 2*p.Users+p.Dialogs), writesTo: make([]uint64, 2*p.Users), pushes: make([]atomic.Int64, p.Users),
@@ -86,7 +87,7 @@ func Push(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.R
 	return p.Report(ctx, s, r)
 }
 
-// ServeHTTP is the service of Web Push. The path is the number of a person.
+// ServeHTTP implements a fake Web Push service. The URL path is the recipient's index.
 func (l *pushLoad) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n, err := strconv.Atoi(r.URL.Path[1:])
 	if _, unread := io.Copy(io.Discard, r.Body); err != nil || unread != nil || n < 0 || n >= len(l.pushes) {
@@ -98,7 +99,7 @@ func (l *pushLoad) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// prepare makes the dialogs, registers the tokens, and lets the receivers go offline.
+// prepare creates the conversations, registers the push tokens and disconnects the recipients.
 func (l *pushLoad) prepare(ctx context.Context, service string) error {
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
 	if err != nil {
@@ -110,11 +111,11 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 		count int
 		do    func(n int) error
 	}{
-		{"connecting", len(l.people), func(n int) (err error) {
+		{"ramping up", len(l.people), func(n int) (err error) {
 			l.people[n], err = loadtest.Dial(ctx, l.server, loadtest.UserName(n))
 			return err
 		}},
-		{"opening dialogs", users * (l.plan.Dialogs - 1), func(n int) error {
+		{"creating chats", users * (l.plan.Dialogs - 1), func(n int) error {
 			writer := 2*users + 1 + n%(l.plan.Dialogs-1)
 			id, err := l.open(ctx, writer, n/(l.plan.Dialogs-1))
 			return errors.Join(err, l.send(ctx, writer, id))
@@ -137,7 +138,7 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 	return loadtest.Sleep(ctx, l.plan.Warmup)
 }
 
-// each calls do with the numbers below count, one after each pause, and for some at once.
+// each runs do for 0 through count-1 with limited concurrency, starting one call every pause.
 func (l *pushLoad) each(ctx context.Context, stage string, count int, pause time.Duration, do func(n int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(dialers)
@@ -154,10 +155,10 @@ func (l *pushLoad) each(ctx context.Context, stage string, count int, pause time
 	return nil
 }
 
-// perMessage returns the number of people who receive a message.
+// perMessage returns the number of recipients per message.
 func (l *pushLoad) perMessage() int { return max(1, l.plan.Members) }
 
-// open opens a direct conversation from both sides, because a stranger can send only a request.
+// open opens a direct conversation from both sides, so that it is not a message request.
 func (l *pushLoad) open(ctx context.Context, a, b int) (uint64, error) {
 	opened := &pb.OpenDirectResponse{}
 	err := errors.Join(
@@ -171,7 +172,8 @@ func (l *pushLoad) send(ctx context.Context, writer int, to uint64) error {
 	return l.people[writer].Call(ctx, "Messages.Send", &pb.SendRequest{RequestId: rand.Text(), ConversationId: to, Content: content}, &pb.SendResponse{})
 }
 
-// createConversation makes the conversation in which the first writer reaches a receiver or, in a group, also the next ones.
+// createConversation creates the first sender's conversation with recipient first. In group mode, it
+// contains plan.Members consecutive recipients.
 func (l *pushLoad) createConversation(ctx context.Context, first int) (err error) {
 	writer := 2 * l.plan.Users
 	if l.plan.Members == 0 {
@@ -187,7 +189,7 @@ func (l *pushLoad) createConversation(ctx context.Context, first int) (err error
 	return err
 }
 
-// disconnect ends the connections of the first people.
+// disconnect closes the connections of the users with indexes below people.
 func (l *pushLoad) disconnect(people int) {
 	for n, c := range l.people[:people] {
 		if c != nil {
@@ -197,7 +199,7 @@ func (l *pushLoad) disconnect(people int) {
 	}
 }
 
-// measure runs rounds for plan.Users receivers from the first on.
+// measure runs the given number of rounds for plan.Users recipients, starting at index first.
 func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int) (err error) {
 	before, err := l.server.Usage(ctx)
 	if err != nil {
@@ -206,7 +208,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	users, each := l.plan.Users, l.perMessage()
 	if rounds > 1 && l.plan.Profile != "" {
 		profiled := make(chan error, 1)
-		go func() { // It ends with the profile.
+		go func() {
 			profiled <- l.server.Profile(ctx, l.plan.Profile, time.Duration(rounds*(users/l.plan.Rate+1))*time.Second)
 		}()
 		defer func() { err = errors.Join(err, <-profiled) }()
@@ -218,7 +220,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 		}); err != nil {
 			return err
 		}
-		if err := errors.Join(loadtest.Until(ctx, "a push for everybody", func() bool { return l.allPushes.Load() >= owed }), loadtest.Sleep(ctx, afterRound)); err != nil {
+		if err := errors.Join(loadtest.Until(ctx, "all push notifications", func() bool { return l.allPushes.Load() >= owed }), loadtest.Sleep(ctx, afterRound)); err != nil {
 			return err
 		}
 	}
@@ -229,16 +231,16 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 
 // Checked implements loadtest.Details.
 func (*PushReport) Checked() string {
-	return "Each receiver of each message got one push."
+	return "Every recipient received exactly one push per message."
 }
 
 // Figures implements loadtest.Details.
 func (r *PushReport) Figures(all *result.Figures) {
 	round := func(name, row string, of PushRound) {
-		all.Row(row, result.CPU("cpu_"+name, "CPU per receiver", of.CPU).AsHeadline("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
+		all.Row(row, result.CPU("cpu_"+name, "CPU per recipient", of.CPU).AsHeadline("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
 	}
 	all.Row("pushes", result.Count("pushes", "", r.Pushes))
-	round("without_token", "without a token", r.Without)
-	round("first_push", "a person's first push", r.First)
-	round("later_push", "a later push", r.Later)
+	round("without_token", "no push token", r.Without)
+	round("first_push", "first push", r.First)
+	round("later_push", "subsequent pushes", r.Later)
 }

@@ -18,31 +18,31 @@ import (
 //go:embed page.html page.css
 var files embed.FS
 
-// templates are parsed when they are needed, because every command of kith imports this package.
+// templates is parsed lazily to avoid slowing down the startup of every kith command.
 var templates = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(files, "page.html", "page.css")) })
 
-// A view is what the template shows.
+// A view is the template's data.
 type view struct {
 	Title    string
 	About    []string // lines below the title
 	Warnings []string
 	Tiles    []tile
 	Charts   []chart
-	Run      *result.Result // one of these two is nil
+	Run      *result.Result // exactly one of Run and Diff is set
 	Diff     *result.Diff
 }
 
-// A tile is a figure at the top.
+// A tile shows a key metric at the top of the page.
 type tile struct {
 	Title, Number, Unit string
 	Below               string
 	Verdict, Change     string // only in a comparison
 }
 
-// maxTiles fill two lines of a page.
+// maxTiles limits the tiles to two rows.
 const maxTiles = 8
 
-// Write writes the page of a run.
+// Write renders the HTML report for one run.
 func Write(out io.Writer, r *result.Result) error {
 	v := view{Title: "kith load " + r.Load, About: []string{about(r), provenance(r)}, Warnings: r.Warnings, Run: r}
 	if r.Failed == "" {
@@ -56,9 +56,9 @@ func Write(out io.Writer, r *result.Result) error {
 	return templates().Execute(out, v)
 }
 
-// WriteDiff writes the page of a comparison.
+// WriteDiff renders the HTML report that compares two runs.
 func WriteDiff(out io.Writer, d *result.Diff) error {
-	v := view{Title: "Two runs compared", Warnings: d.Warnings, Diff: d, About: []string{
+	v := view{Title: "Run comparison", Warnings: d.Warnings, Diff: d, About: []string{
 		fmt.Sprintf("A is %s: %s · %s", d.NameA, d.A.Load, provenance(d.A)), fmt.Sprintf("B is %s: %s · %s", d.NameB, d.B.Load, provenance(d.B)),
 	}}
 	for _, f := range headlines(d.B.Figures) {
@@ -77,12 +77,13 @@ func WriteDiff(out io.Writer, d *result.Diff) error {
 func newTile(f result.Figure) tile {
 	t := tile{Title: cmp.Or(f.Headline, f.Title())}
 	if t.Number, t.Unit = f.Unit.Split(f.Value); f.Unit == result.PerSecond {
-		t.Unit = "a second"
+		t.Unit = "per second"
 	}
 	return t
 }
 
-// headlines returns the figures for the tiles. For a load that names none, these are the first that have a direction.
+// headlines selects the metrics for the tiles. If none is marked as a headline, it uses the first metrics
+// that have a Direction.
 func headlines(all result.Figures) result.Figures {
 	top := slices.DeleteFunc(slices.Clone(all), func(f result.Figure) bool { return f.Headline == "" })
 	if len(top) == 0 {
@@ -91,7 +92,8 @@ func headlines(all result.Figures) result.Figures {
 	return top[:min(len(top), maxTiles)]
 }
 
-// tileSubtitle returns the line below a figure in its tile: its goal, or the first other figure of its row.
+// tileSubtitle returns the text below a tile's value: the metric's goal, or another metric from the same
+// row.
 func tileSubtitle(f result.Figure, all result.Figures) string {
 	if f.Goal != 0 {
 		return "goal: " + f.Unit.Format(f.Goal)
@@ -104,7 +106,7 @@ func tileSubtitle(f result.Figure, all result.Figures) string {
 	return ""
 }
 
-// maxInAbout is how many parameters describe a run in one line. Its size and rate come first.
+// maxInAbout limits the parameters shown under the page title.
 const maxInAbout = 6
 
 func about(r *result.Result) string {
@@ -117,7 +119,7 @@ func about(r *result.Result) string {
 	return strings.Join(parts, " · ")
 }
 
-// provenance says when and with what a run was made.
+// provenance returns a run's date, Kith version and CPU.
 func provenance(r *result.Result) string {
 	var parts []string
 	if !r.Began.IsZero() {

@@ -16,16 +16,17 @@ import (
 // chart is a plot embedded in the page.
 type chart struct {
 	Title string
-	Full  bool                  // it takes a whole line
-	Sizes map[int]template.HTML // by width; the style sheet shows the one that fits, so letters keep their size without a script
+	Full  bool                  // spans the full page width
+	Sizes map[int]template.HTML // SVG by width; CSS shows the best fit, so text is not scaled
 	File  string
 	Saved template.URL
 }
 
-// savedWidth is that of a saved plot, which fills a slide.
+// savedWidth is the width of a downloaded chart in pixels, chosen to fill a slide.
 const savedWidth = 880
 
-// renderCharts draws plots. A saved one has a caption, since it leaves the page that explains it.
+// renderCharts renders plots for the page. Only the downloadable versions include caption, since they are
+// viewed out of context.
 func renderCharts(plots []plot.Plot, caption string) (all []chart) {
 	for i, p := range plots {
 		one, saved := chart{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}, p
@@ -42,7 +43,7 @@ func renderCharts(plots []plot.Plot, caption string) (all []chart) {
 			widths = append(widths, 760, 1120)
 		}
 		for _, width := range widths {
-			one.Sizes[width] = template.HTML(p.SVG(width)) // Package plot escapes all texts.
+			one.Sizes[width] = template.HTML(p.SVG(width)) // Package plot escapes all text.
 		}
 		words := strings.FieldsFunc(strings.ToLower(one.Title), func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 		one.File = strings.Join(words, "-") + ".svg"
@@ -76,7 +77,7 @@ func plotsOfRun(r *result.Result) (all []plot.Plot) {
 	return all
 }
 
-// plotsOfDiff has one line of each run in each plot. Their times count from when they began to measure.
+// plotsOfDiff returns charts that overlay the two runs, aligned at the start of their measurements.
 func plotsOfDiff(d *result.Diff) (all []plot.Plot) {
 	var latencies []result.Latency
 	for i, r := range []*result.Result{d.A, d.B} {
@@ -127,7 +128,8 @@ func byPlot(all []result.Series) (groups [][]result.Series) {
 	return groups
 }
 
-// bands names the phases that take a fiftieth of the plot or more. It shades the warm-up, or every other phase if all are measured.
+// bands labels the phases that cover at least 2% of a chart. It shades the unmeasured phases, or alternate
+// phases if the run has no measurement phase.
 func bands(phases []result.Phase, seconds float64) (all []plot.Band) {
 	const mostBands = 50
 	measures := slices.ContainsFunc(phases, isMeasuring)
@@ -141,7 +143,8 @@ func bands(phases []result.Phase, seconds float64) (all []plot.Band) {
 
 func isMeasuring(p result.Phase) bool { return p.Name == result.Measuring }
 
-// plottedRange returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a population can take far longer.
+// plottedRange returns the time range to plot, in seconds: the measurement and the phase before it.
+// Earlier setup is omitted because it can take far longer.
 func plottedRange(r *result.Result) (begin, end float64) {
 	first := slices.IndexFunc(r.Phases, isMeasuring)
 	if first < 0 {
@@ -158,7 +161,8 @@ func plottedRange(r *result.Result) (begin, end float64) {
 	return r.Phases[max(first-1, 0)].From, end
 }
 
-// measured returns the points of the measurement, in seconds from its beginning, or all if the run has none.
+// measured returns the points within the measurement phase, with times relative to its start. If there is
+// no such phase, it returns all points.
 func measured(s result.Series, phases []result.Phase) (points [][2]float64) {
 	i := slices.IndexFunc(phases, isMeasuring)
 	if i < 0 {
@@ -172,8 +176,8 @@ func measured(s result.Series, phases []result.Phase) (points [][2]float64) {
 	return points
 }
 
-// percentiles plots latencies as HdrHistogram does: each further nine gets the same width, so the slowest few are seen. The axis ends with
-// the percentile that only the slowest time is in.
+// percentiles draws an HdrHistogram-style chart, in which each additional nine (p90, p99, p99.9) gets
+// equal width to show the tail. The axis ends at the slowest sample.
 func percentiles(latencies []result.Latency) plot.Lines {
 	const mostNines, stepsOfANine = 6, 24
 	p := plot.Lines{Title: "Latency by percentile", Unit: result.Milliseconds, Wide: true}
@@ -189,7 +193,7 @@ func percentiles(latencies []result.Latency) plot.Lines {
 		slices.Sort(along)
 		line := plot.Line{Label: l.Row}
 		for _, x := range along {
-			percentile := math.Round(1e9*(1-math.Pow(10, -x))) / 1e7 // So that 99 is exactly that of the figures.
+			percentile := math.Round(1e9*(1-math.Pow(10, -x))) / 1e7 // Round so that p99 matches the table.
 			if x == nines {
 				percentile = 100
 			}
@@ -209,10 +213,10 @@ func percentiles(latencies []result.Latency) plot.Lines {
 	return p
 }
 
-// maxBars bounds the bars of a plot.
 const maxBars = 24
 
-// costs plots the figures in microseconds, for a load without histograms: these are what it compares. The cheaper half has a scale of its own.
+// costs charts the CPU costs of a workload that has no latency histograms. The cheaper half gets its own
+// scale.
 func costs(all result.Figures) plot.Bars {
 	var bars []plot.Bar
 	for _, f := range all {
@@ -221,7 +225,7 @@ func costs(all result.Figures) plot.Bars {
 		}
 	}
 	slices.SortStableFunc(bars, func(a, b plot.Bar) int { return cmp.Compare(a.Value, b.Value) })
-	p := plot.Bars{Title: "What each thing costs"}
+	p := plot.Bars{Title: "Cost per operation"}
 	if len(bars) < 2 {
 		return p
 	}

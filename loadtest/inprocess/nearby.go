@@ -20,19 +20,19 @@ import (
 )
 
 const (
-	// FewSharers is the number of people, all in one city, with which the cost of a list among many is compared.
+	// FewSharers is the number of users in the baseline for nearby queries. All are in one city.
 	FewSharers = 1000
-	// MaxCities is the number of cities that the load knows.
+	// MaxCities is the number of built-in city locations.
 	MaxCities = len(cities)
-	// cityMetres is how far from the centre most people of a city are, in each direction.
+	// cityMetres is the standard deviation of user positions around a city center, per axis.
 	cityMetres = 3000
-	// shortestTick is the time after which others see a move between the smallest areas.
+	// shortestTick is the delay before a move between the smallest areas becomes visible.
 	shortestTick = 15 * time.Minute
-	// nearbyPage is the number of people in a full page.
+	// nearbyPage is the page size of a nearby query.
 	nearbyPage = 50
 )
 
-// cities has latitudes and longitudes.
+// cities holds the latitude and longitude of each city center.
 var cities = [...][2]float64{
 	{48.861, 2.336}, {35.68, 139.70}, {28.63, 77.22}, {31.23, 121.47}, {-23.55, -46.63}, {19.43, -99.13}, {30.04, 31.24}, {19.07, 72.88}, {39.90, 116.40}, {23.76, 90.39},
 	{34.69, 135.50}, {40.73, -73.99}, {24.89, 67.03}, {-34.61, -58.42}, {29.56, 106.55}, {41.02, 28.95}, {22.57, 88.36}, {14.60, 121.00}, {6.50, 3.37}, {-22.91, -43.21},
@@ -45,12 +45,12 @@ var cities = [...][2]float64{
 type nearbyLoad struct {
 	*server
 	rand  *rand.Rand
-	cells []geo.Area // in which they are
+	cells []geo.Area // each user's current cell
 }
 
-// Nearby measures lists and moves of people nearby. Its server runs in this process, because no machine has sockets
-// for a million people, and because ticks would take too long on the real clock. The first FewSharers people are in one
-// city, and the last ones in a stadium there.
+// Nearby measures nearby queries and location updates. The server runs in-process, which allows a million
+// users without sockets and lets the clock skip ahead. The first FewSharers users are in one city, and the
+// last Plan.Stadium users share a single cell there.
 func Nearby(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
 	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) error {
 		r := &NearbyReport{}
@@ -66,7 +66,7 @@ func (l *nearbyLoad) measure(ctx context.Context, r *NearbyReport) (err error) {
 	if _, err = l.fill(ctx, FewSharers); err != nil {
 		return err
 	}
-	if r.FindAmongFew, err = l.find(ctx, "lists among few", 0, FewSharers); err != nil {
+	if r.FindAmongFew, err = l.find(ctx, "baseline queries", 0, FewSharers); err != nil {
 		return err
 	}
 	if r.CPUPerShow, err = l.fill(ctx, p.Users); err != nil {
@@ -77,16 +77,17 @@ func (l *nearbyLoad) measure(ctx context.Context, r *NearbyReport) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stop()) }()
-	if r.FindInCities, err = l.find(ctx, "lists in cities", 0, inCities); err != nil {
+	if r.FindInCities, err = l.find(ctx, "city queries", 0, inCities); err != nil {
 		return err
 	}
-	if r.FindInStadium, err = l.find(ctx, "lists in stadium", inCities, p.Users); err != nil {
+	if r.FindInStadium, err = l.find(ctx, "stadium queries", inCities, p.Users); err != nil {
 		return err
 	}
 	return l.move(ctx, r)
 }
 
-// fill lets more people agree and show themselves, until there are so many. It returns the CPU time for each, in µs.
+// fill adds users who share their location until the total reaches people. It returns the CPU time per
+// added user in µs.
 func (l *nearbyLoad) fill(ctx context.Context, people int) (float64, error) {
 	had := len(l.cells)
 	for i := had; i < people; i++ {
@@ -101,7 +102,7 @@ func (l *nearbyLoad) fill(ctx context.Context, people int) (float64, error) {
 		l.cells = append(l.cells, geo.At(geo.Point{Lat: city[0] + north, Lng: city[1] + east/math.Cos(city[0]*math.Pi/180)}, geo.Finest))
 	}
 	used, err := l.cpuOf(ctx, func() error {
-		return l.each(ctx, "showing people", callers, people-had, func(n int) error {
+		return l.each(ctx, "adding users", callers, people-had, func(n int) error {
 			_, err := l.call(had+n, &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
 			if err == nil {
 				_, err = l.call(had+n, &pb.ShowNearbyRequest{Cell: l.cells[had+n].String()})
@@ -112,8 +113,8 @@ func (l *nearbyLoad) fill(ctx context.Context, people int) (float64, error) {
 	return loadtest.Micros(used) / float64(people-had), err
 }
 
-// find asks for first pages, one at a time, as people of a range who are drawn by chance. It checks them afterwards, so
-// that this does not count.
+// find measures sequential first-page queries by random users in [from, to). It verifies the results
+// afterward, outside the measurement.
 func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r FindReport, err error) {
 	var viewers []int
 	var pages [][]byte
@@ -126,7 +127,7 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 		if refused != nil {
 			return r, refused
 		}
-		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // It is in the range.
+		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // The value is clamped to the range.
 		var page []byte
 		page, err = reply.(*pb.FindNearbyResponse).MarshalVT()
 		viewers, pages = append(viewers, viewer), append(pages, page)
@@ -154,16 +155,16 @@ func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r Fin
 
 func (l *nearbyLoad) area(person int) geo.Area { return geo.World().PublicArea(l.cells[person]) }
 
-// check compares a first page with where the load has put people.
+// check verifies a first page against the users' known locations.
 func (l *nearbyLoad) check(viewer int, page []*pb.NearbyPerson) error {
 	seen, from := map[int]bool{viewer: true}, l.area(viewer)
 	for _, p := range page {
 		other, err := strconv.Atoi(strings.TrimPrefix(p.UserId, loadtest.UserPrefix))
 		if err != nil || other < 0 || other >= len(l.cells) || seen[other] {
-			return fmt.Errorf("the list of %s has %s, who does not exist, or is in it twice", loadtest.UserName(viewer), p.UserId)
+			return fmt.Errorf("nearby results for %s contain unknown or duplicate user %s", loadtest.UserName(viewer), p.UserId)
 		}
 		if km, _ := geo.DistanceBand(from, l.area(other)); km != p.WithinKm {
-			return fmt.Errorf("the list of %s has %s within %d km, and not %d", loadtest.UserName(viewer), p.UserId, p.WithinKm, km)
+			return fmt.Errorf("nearby results for %s show %s within %d km, expected %d", loadtest.UserName(viewer), p.UserId, p.WithinKm, km)
 		}
 		seen[other] = true
 	}
@@ -174,19 +175,20 @@ func (l *nearbyLoad) check(viewer int, page []*pb.NearbyPerson) error {
 	for other, cell := range l.cells {
 		if slices.Contains(districts, cell.Parent(geo.Coarsest)) && !seen[other] {
 			if _, near := geo.DistanceBand(from, l.area(other)); near {
-				return fmt.Errorf("the list of %s has room, and lacks %s", loadtest.UserName(viewer), loadtest.UserName(other))
+				return fmt.Errorf("nearby results for %s are missing %s although the page is not full", loadtest.UserName(viewer), loadtest.UserName(other))
 			}
 		}
 	}
 	return nil
 }
 
-// move lets people say the cell in which they are, and then one next to it. Each does so once, so that the server
-// has to load them both times, as for a phone that calls once in 15 minutes. Then the clock goes to their tick.
+// move measures three costs: reporting an unchanged cell, reporting an adjacent cell, and the tick that
+// publishes the move. Each user reports once per phase, so the server must load the user each time, as it
+// would for a phone that reports every 15 minutes.
 func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
 	movers, next := l.movers()
 	if r.Moves = len(movers); r.Moves == 0 {
-		return errors.New("nobody can move between two of the smallest areas")
+		return errors.New("no user can move between two areas of the smallest size")
 	}
 	say := func() error {
 		return l.each(ctx, "moving", callers, len(movers), func(n int) error {
@@ -194,7 +196,7 @@ func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
 			return err
 		})
 	}
-	if err := errors.Join(say(), l.awaitIdle(ctx)); err != nil { // Otherwise only the first kind of move would have to read from the disk.
+	if err := errors.Join(say(), l.awaitIdle(ctx)); err != nil { // Warm the cache so that both phases are comparable.
 		return err
 	}
 	still, err := l.cpuOf(ctx, say)
@@ -216,7 +218,8 @@ func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
 	return l.each(ctx, "checking moves", 1, len(movers), func(n int) error { return l.checkLocation(movers[n]) })
 }
 
-// movers draws people who can go from one of the smallest areas to the next, and returns these.
+// movers picks random users who can move between two adjacent areas of the smallest size, and returns them
+// with their destinations.
 func (l *nearbyLoad) movers() (movers []int, next []geo.Area) {
 	for _, person := range l.rand.Perm(len(l.cells)) {
 		around := l.cells[person].WithNeighbours()
@@ -230,12 +233,13 @@ func (l *nearbyLoad) movers() (movers []int, next []geo.Area) {
 	return movers, next
 }
 
-// checkLocation checks that the district has somebody in their area. It names the caller first.
+// checkLocation verifies that the district lists the user in the expected area. It relies on the caller
+// being listed first.
 func (l *nearbyLoad) checkLocation(person int) error {
 	area := l.area(person)
 	reply, err := l.call(person, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: 1})
 	if err == nil && !slices.Equal(reply.(*pb.AroundResponse).UserIds, []string{loadtest.UserName(person)}) {
-		return fmt.Errorf("after their tick %s is not in the area to which they have moved", loadtest.UserName(person))
+		return fmt.Errorf("%s is not listed in the new area after the tick", loadtest.UserName(person))
 	}
 	return err
 }

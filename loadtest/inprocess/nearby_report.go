@@ -2,32 +2,32 @@ package inprocess
 
 import "kith/loadtest/result"
 
-// The goals of people nearby. Ratios within one run say more than times do on a shared machine.
+// The goals are ratios within one run, which are more stable on a shared machine than absolute times.
 const (
-	// findGoal is the most that a list among many people should cost, in lists among FewSharers.
+	// findGoal is the target cost of a query at full scale, relative to a query among FewSharers users.
 	findGoal = 1.5
-	// moveGoal is the most that a move with its tick should cost, in moves that change nothing.
+	// moveGoal is the target cost of a move and its tick, relative to a no-op move.
 	moveGoal = 6
 )
 
-// A NearbyReport is the result of a load of people nearby. Each list and each move was checked: any fault ends the
-// load. CPU times are those of the whole process, in µs.
+// A NearbyReport holds the results of the nearby workload. CPU times are in µs and cover the whole
+// process.
 type NearbyReport struct {
-	CPUPerShow float64 `json:"server_cpu_us_per_show"` // of a new user, with their consent
+	CPUPerShow float64 `json:"server_cpu_us_per_show"` // includes user creation and consent
 
 	FindAmongFew  FindReport `json:"find_among_few"`
 	FindInCities  FindReport `json:"find_in_cities"`
 	FindInStadium FindReport `json:"find_in_stadium"`
 
 	Moves          int     `json:"moves"`
-	CPUPerIdleMove float64 `json:"server_cpu_us_per_idle_move"` // that changes nothing
-	CPUPerMove     float64 `json:"server_cpu_us_per_move"`      // without its tick
-	CPUPerTick     float64 `json:"server_cpu_us_per_tick"`      // with the work of the districts
+	CPUPerIdleMove float64 `json:"server_cpu_us_per_idle_move"` // the cell is unchanged
+	CPUPerMove     float64 `json:"server_cpu_us_per_move"`      // excludes the tick
+	CPUPerTick     float64 `json:"server_cpu_us_per_tick"`      // includes district updates
 }
 
-// A FindReport is about first pages of people nearby.
+// A FindReport holds the cost and latency of first-page nearby queries.
 type FindReport struct {
-	People float64 `json:"people"` // in a page, on average
+	People float64 `json:"results"` // mean results per page
 	CPU    float64 `json:"server_cpu_us"`
 	P50Ms  float64 `json:"p50_ms"`
 	P99Ms  float64 `json:"p99_ms"`
@@ -35,23 +35,23 @@ type FindReport struct {
 
 // Checked implements loadtest.Details.
 func (*NearbyReport) Checked() string {
-	return "Each list is right, and each move was found in its new area after its tick."
+	return "Every query returned correct results, and every move was visible after its tick."
 }
 
 // Figures implements loadtest.Details.
 func (r *NearbyReport) Figures(all *result.Figures) {
 	find := func(name, row string, f FindReport) {
 		PageReport{CPU: f.CPU, P50Ms: f.P50Ms, P99Ms: f.P99Ms}.costs(all, name, row)
-		all.Row(row, result.Fact(name+"_people", "people", f.People, result.Things))
+		all.Row(row, result.Fact(name+"_people", "results", f.People, result.Things))
 	}
-	all.Row("shown, with consent", result.CPU("cpu_per_show", "CPU per person", r.CPUPerShow).AsHeadline("CPU to show a person"))
-	find("few", "list among few", r.FindAmongFew)
-	find("city", "list in a city", r.FindInCities)
-	find("stadium", "list in the stadium", r.FindInStadium)
-	all.Row("times that among few", result.Ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("a city against few"),
-		result.Ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("the stadium against few"))
+	all.Row("opt-in with consent", result.CPU("cpu_per_show", "CPU per user", r.CPUPerShow).AsHeadline("CPU per opt-in"))
+	find("few", "baseline query", r.FindAmongFew)
+	find("city", "city query", r.FindInCities)
+	find("stadium", "stadium query", r.FindInStadium)
+	all.Row("CPU relative to baseline", result.Ratio("city_to_few", "city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("city vs. baseline"),
+		result.Ratio("stadium_to_few", "stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("stadium vs. baseline"))
 	all.Row("moves", result.Count("moves", "", r.Moves))
-	all.Row("move that changes nothing", result.CPU("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
-	all.Row("move to another area", result.CPU("cpu_per_move", "CPU", r.CPUPerMove), result.CPU("cpu_per_tick", "at its tick", r.CPUPerTick))
-	all.Row("times the one that does not", result.Ratio("move_to_idle", "", r.CPUPerMove+r.CPUPerTick, r.CPUPerIdleMove).WithGoal(moveGoal))
+	all.Row("no-op move", result.CPU("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
+	all.Row("move to another area", result.CPU("cpu_per_move", "CPU", r.CPUPerMove), result.CPU("cpu_per_tick", "tick CPU", r.CPUPerTick))
+	all.Row("CPU relative to no-op move", result.Ratio("move_to_idle", "", r.CPUPerMove+r.CPUPerTick, r.CPUPerIdleMove).WithGoal(moveGoal))
 }

@@ -52,12 +52,12 @@ func TestNearby_DetectsWrongResults(t *testing.T) {
 	}
 	c.cells[2] = geo.At(geo.Point{Lat: 48.89, Lng: 2.336}, geo.Finest)
 	_, err = c.find(t.Context(), "", 0, 1)
-	wants(err, "has load-00002 within 2 km, and not 5")
-	wants(c.checkLocation(2), "is not in the area")
+	wants(err, "show load-00002 within 2 km, expected 5")
+	wants(c.checkLocation(2), "is not listed in the new area")
 
 	if _, err := c.call(2, &pb.HideNearbyRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	_, err = c.find(t.Context(), "", 0, 1)
-	wants(err, "lacks load-00002")
+	wants(err, "missing load-00002")
 }

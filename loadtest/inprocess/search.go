@@ -23,11 +23,13 @@ import (
 const (
 	// writers is the number of members in each group. Member 0 searches.
 	writers = 40
-	// The messages of a log stay together in runs of this length, so that a chat has topics.
+	// runOfLines consecutive log lines go to the same chat, so that chats have coherent topics.
 	runOfLines = 500
-	// Each group gets so many messages at a time while indexing is measured, and so many times. With fewer, nothing is indexed yet.
+	// Incremental indexing is measured in trickles batches of trickle messages per group. A smaller batch
+	// would not trigger indexing.
 	trickle, trickles = 32, 8
-	// oldWord is in the first message and in no other, and goneWord in the second, which is revoked.
+	// oldWord appears only in the first message. goneWord appears only in the second, which is later
+	// revoked.
 	oldWord, goneWord = "zanzibarian", "quetzalcoatl"
 	threeYears        = 3 * 365 * 24 * time.Hour
 )
@@ -37,13 +39,13 @@ type searchLoad struct {
 	*server
 	texts  []string
 	chats  []uint64
-	words  []string // as ranked returns them
+	words  []string // most frequent first
 	counts map[string]int
-	sent   int    // messages so far, without the first two
+	sent   int    // messages sent, excluding the first two
 	gone   uint64 // seq of the second message
 }
 
-// Search measures the index of messages and searches in it. Its server runs in this process.
+// Search measures message indexing and search queries on an in-process server.
 func Search(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Report, error) {
 	texts, err := ReadTexts(p.Logs)
 	if err != nil {
@@ -68,7 +70,7 @@ func Search(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Rep
 	})
 }
 
-// ReadTexts returns what is said in logs of IRC.
+// ReadTexts returns the message texts from IRC log files. It returns an error if there are fewer than 500.
 func ReadTexts(logs []string) (texts []string, err error) {
 	for _, name := range logs {
 		f, err := os.Open(name)
@@ -86,14 +88,14 @@ func ReadTexts(logs []string) (texts []string, err error) {
 		}
 	}
 	if len(texts) < runOfLines {
-		return nil, fmt.Errorf("the logs have %d messages, and at least %d are needed", len(texts), runOfLines)
+		return nil, fmt.Errorf("the logs contain %d messages; at least %d are required", len(texts), runOfLines)
 	}
 	return texts, nil
 }
 
 func (s *searchLoad) createChats(ctx context.Context) error {
 	s.chats = make([]uint64, s.plan.Chats)
-	err := s.each(ctx, "founding", callers, len(s.chats), func(n int) error {
+	err := s.each(ctx, "creating chats", callers, len(s.chats), func(n int) error {
 		created, err := s.callAs(loadtest.UserName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
 		for member := 1; member < writers && err == nil; member++ {
 			s.chats[n] = created.(*pb.CreateGroupResponse).ConversationId
@@ -118,18 +120,19 @@ func (s *searchLoad) send(member, chat int, text string) (seq uint64, err error)
 	return sent.(*pb.SendResponse).Seq, nil
 }
 
-// textOf returns the text of message n. The chats take turns, and each goes through runs of the logs.
+// textOf returns the text of message n. Messages go to the chats round-robin, and each chat gets runs of
+// consecutive log lines.
 func (s *searchLoad) textOf(n int) string {
 	chat, inChat := n%len(s.chats), n/len(s.chats)
 	run := inChat/runOfLines*len(s.chats) + chat
 	return s.texts[(run*runOfLines+inChat%runOfLines)%len(s.texts)]
 }
 
-// write sends the next messages. each is called now and then.
+// write sends the next count messages, and calls each once per 1,024 messages.
 func (s *searchLoad) write(ctx context.Context, count int, each func()) error {
 	first := s.sent
 	s.sent += count
-	return s.each(ctx, "writing", callers, count, func(i int) error {
+	return s.each(ctx, "sending", callers, count, func(i int) error {
 		n := first + i
 		if n%1024 == 0 {
 			each()
@@ -139,7 +142,7 @@ func (s *searchLoad) write(ctx context.Context, count int, each func()) error {
 	})
 }
 
-// awaitIndexed waits until the index has everything.
+// awaitIndexed waits until the index has caught up.
 func (s *searchLoad) awaitIndexed(ctx context.Context) error {
 	for shown := s.plan.Progress.Stage("indexing", 100); ; {
 		status, _ := s.host.IndexStatus()
@@ -152,7 +155,7 @@ func (s *searchLoad) awaitIndexed(ctx context.Context) error {
 
 func (s *searchLoad) measureBurst(ctx context.Context, r *SearchReport) error {
 	var behind atomic.Int64
-	if err := s.awaitIndexed(ctx); err != nil { // Otherwise it is three years behind.
+	if err := s.awaitIndexed(ctx); err != nil { // Keep the clock skip out of the measured lag.
 		return err
 	}
 	used, err := s.cpuOf(ctx, func() error {
@@ -165,8 +168,8 @@ func (s *searchLoad) measureBurst(ctx context.Context, r *SearchReport) error {
 	return err
 }
 
-// measureIncremental measures indexing where the last block of each chat is computed as often as can be. At the end, each chat has as many
-// messages outside of the index as it can have.
+// measureIncremental measures worst-case indexing, in which each chat's last block is recomputed as often
+// as possible.
 func (s *searchLoad) measureIncremental(ctx context.Context, r *SearchReport) error {
 	for range trickles {
 		s.indexHeld.Store(true)
@@ -189,23 +192,24 @@ func (s *searchLoad) rebuild(ctx context.Context, r *SearchReport) error {
 		defer func() { r.RebuildS = time.Since(began).Seconds() }()
 		return errors.Join(s.host.RebuildIndex(), s.awaitIndexed(ctx))
 	})
-	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Then it has no logs that wait to be deleted.
+	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Exclude obsolete files from the index size.
 		return err
 	}
 	r.CPUPerRebuilt, r.BytesPer = loadtest.Micros(used)/float64(s.sent), float64(s.index.Bytes())/float64(s.sent)
-	if err := s.write(ctx, (trickle-1)*len(s.chats), func() {}); err != nil { // As many as can be are not in the index.
+	if err := s.write(ctx, (trickle-1)*len(s.chats), func() {}); err != nil { // Leave the longest possible unindexed tail.
 		return err
 	}
 	_, err = s.callAs(loadtest.UserName(0), &pb.RevokeRequest{ConversationId: s.chats[0], Seq: s.gone})
 	return err
 }
 
-// wordsIn cuts a text into words without the code of the server.
+// wordsIn tokenizes text independently of the server's tokenizer.
 func wordsIn(text string) []string {
 	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 }
 
-// ranked returns the plain words of the messages with six letters or more, the most frequent first, and how many messages have each.
+// ranked returns the ASCII words of six or more letters, most frequent first, and the number of messages
+// that contain each.
 func (s *searchLoad) ranked() (words []string, counts map[string]int) {
 	counts = map[string]int{}
 	for n := range s.sent {
@@ -218,7 +222,8 @@ func (s *searchLoad) ranked() (words []string, counts map[string]int) {
 	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) }), counts
 }
 
-// measureQueries measures the first pages of searches.
+// measureQueries measures the first page of each query type. The metric names are derived from the query
+// names.
 func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error {
 	s.words, s.counts = s.ranked()
 	words := s.words
@@ -228,7 +233,7 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 		sought *pb.SearchFilter
 		want   int
 	}{
-		{"a revoked word", &pb.SearchFilter{Words: goneWord}, 0}, // First, while the index still has it.
+		{"a revoked word", &pb.SearchFilter{Words: goneWord}, 0}, // Run first, while it is still indexed.
 		{"three years ago", &pb.SearchFilter{Words: oldWord}, 1},
 		{"the same with a typo", &pb.SearchFilter{Words: oldWord[:4] + oldWord[5:]}, 1},
 		{"a frequent word", &pb.SearchFilter{Words: words[0]}, anyNumber},
@@ -257,7 +262,7 @@ func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error 
 	return err
 }
 
-// count reads all pages of a word, and compares them with what was sent.
+// count pages through all results for one word and verifies their number and order.
 func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
 	word, counts := s.words[len(s.words)/100], s.counts
 	req := &pb.SearchMessagesRequest{Filter: &pb.SearchFilter{Words: `"` + word + `"`}, Limit: 50}
@@ -271,14 +276,14 @@ func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
 		for _, m := range page.Found {
 			place := [2]uint64{m.ConversationId, m.Seq}
 			if seen[place] || m.At > last {
-				return fmt.Errorf("message %d of %d is found twice, or out of order", m.Seq, m.ConversationId)
+				return fmt.Errorf("message %d of conversation %d was returned twice or out of order", m.Seq, m.ConversationId)
 			}
 			seen[place], last = true, m.At
 		}
 		req.Cursor = page.Cursor
 	}
 	if r.Counted = len(seen); r.Counted != counts[word] {
-		return fmt.Errorf("%d messages have the word %q, but %d are found", counts[word], word, r.Counted)
+		return fmt.Errorf("%d messages contain %q, but the search returned %d", counts[word], word, r.Counted)
 	}
 	return nil
 }

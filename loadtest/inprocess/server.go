@@ -30,21 +30,21 @@ const (
 	callers = 256
 	// restFor is how long a server has to be quiet before it counts as idle. It unloads users within 1.5 s.
 	restFor = 1500 * time.Millisecond
-	// settlePoll is how often a load looks whether tells and timers are done.
+	// settlePoll is the polling interval while waiting for tells and timers.
 	settlePoll = 50 * time.Millisecond
 )
 
-// A server has no sockets: the real host on a real store, with a clock that can skip.
+// A server runs the real host and store without sockets, on a clock that can skip ahead.
 type server struct {
 	host      *host.Host
 	db        *storage.DB
 	index     *storage.Scratch // nil unless the plan has searches
-	indexHeld atomic.Bool      // so that its cost can be measured apart from that of messages
+	indexHeld atomic.Bool      // pauses indexing, to measure it separately
 	dir       string
 	tenant    entity.Tenant
 	clock     *skipClock
 	plan      loadtest.Plan
-	transport *fakeTransport // nil unless the plan has people who are online
+	transport *fakeTransport // nil unless the plan has online users
 }
 
 // skipClock is the system clock plus the time that was skipped. The server sees skipped time as
@@ -60,7 +60,7 @@ func (s *skipClock) Elapsed() time.Duration {
 }
 func (*skipClock) Status() host.ClockStatus { return host.ClockStatus{} }
 
-// onServer runs a load on a server of its own, which fills in its part of the report.
+// onServer starts a fresh server, calls measure to fill in the report, and stops the server.
 func onServer(ctx context.Context, p loadtest.Plan, version string, measure func(*server, *loadtest.Report) error) (report *loadtest.Report, err error) {
 	server, err := startServer(p, nil)
 	if err != nil {
@@ -71,7 +71,7 @@ func onServer(ctx context.Context, p loadtest.Plan, version string, measure func
 	if server.transport != nil {
 		writing, stop := context.WithCancel(ctx)
 		defer stop()
-		go server.transport.write(writing) // It ends with the load.
+		go server.transport.write(writing)
 	}
 	if report, err = p.Report(ctx, &loadtest.Server{}, nil); err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	}
 	s := &server{clock: &skipClock{began: time.Now()}, plan: p}
 	if s.dir, err = os.MkdirTemp(p.Dir, "kith-load-"); err != nil {
-		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
+		return nil, fmt.Errorf("create the server's data directory: %w", err)
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 	store := storage.Config{Dir: filepath.Join(s.dir, "store"), CacheBytes: p.CacheBytes, Logger: log}
@@ -135,7 +135,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	return s, nil
 }
 
-// stop ends the server and deletes its store.
+// stop stops the server and deletes its store.
 func (s *server) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), loadtest.Stragglers)
 	defer cancel()
@@ -146,7 +146,7 @@ func (s *server) stop() error {
 	return errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
 }
 
-// callAs makes a call for a user, and waits for its reply. The method may be internal.
+// callAs calls a method, which may be internal, as user and waits for the reply.
 func (s *server) callAs(user string, req proto.Message) (proto.Message, error) {
 	call, refused := s.host.Registry.NewInternalCall(entity.UserCaller(s.tenant, user, "load"), req)
 	if refused != nil {
@@ -159,7 +159,7 @@ func (s *server) callAs(user string, req proto.Message) (proto.Message, error) {
 	return reply, nil
 }
 
-// each calls do with the numbers below n, from so many goroutines, which have ended when it returns. The first error ends it.
+// each runs do for 0 through n-1 on a pool of goroutines and waits for them. It stops at the first error.
 func (s *server) each(ctx context.Context, what string, goroutines, n int, do func(n int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -183,7 +183,8 @@ func (s *server) each(ctx context.Context, what string, goroutines, n int, do fu
 	return context.Cause(ctx)
 }
 
-// pages makes the same request so many times, as users with numbers below people, and checks each reply.
+// pages sends req count times, spread across the users with indexes below people. It checks each reply and
+// reports CPU and latency.
 func (s *server) pages(ctx context.Context, count, people int, req proto.Message, check func(proto.Message) (items int, right bool)) (r PageReport, err error) {
 	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
 	before, unknown := loadtest.OwnUsage()
@@ -193,9 +194,9 @@ func (s *server) pages(ctx context.Context, count, people int, req proto.Message
 		if err != nil {
 			return err
 		}
-		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // It is in the range.
+		_ = times.RecordValue(min(time.Since(began), time.Minute).Microseconds()) // The value is clamped to the range.
 		if r.Items, right = check(reply); !right {
-			return fmt.Errorf("a page lacks what was written: %v", reply)
+			return fmt.Errorf("unexpected page contents: %v", reply)
 		}
 		return nil
 	})
@@ -208,7 +209,7 @@ func (s *server) pages(ctx context.Context, count, people int, req proto.Message
 	return r, nil
 }
 
-// skip lets time pass, and waits for the timers that are then due.
+// skip advances the clock by d and waits for the timers that become due.
 func (s *server) skip(ctx context.Context, d time.Duration) error {
 	s.clock.skipped.Add(int64(d))
 	for now := s.host.Now(); s.host.FireOverdue(now); {
@@ -219,7 +220,7 @@ func (s *server) skip(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// cpuOf returns the CPU time of some work, with all that the server does because of it afterwards.
+// cpuOf returns the CPU time used by work, including the background work that it triggers.
 func (s *server) cpuOf(ctx context.Context, work func() error) (time.Duration, error) {
 	before, err := loadtest.OwnUsage()
 	if err = errors.Join(err, work()); err != nil {
@@ -232,8 +233,8 @@ func (s *server) cpuOf(ctx context.Context, work func() error) (time.Duration, e
 	return after.CPU - before.CPU, err
 }
 
-// awaitIdle waits until all tells are delivered. Then it waits until the process uses less than a twentieth of a core, or the
-// plan's warm-up is over: compactions would count for what is measured next.
+// awaitIdle waits until all tells are delivered, and then for up to Plan.Warmup until CPU usage drops
+// below 5% of a core. This keeps compactions out of the next measurement.
 func (s *server) awaitIdle(ctx context.Context) error {
 	for !s.host.Settled() {
 		if err := loadtest.Sleep(ctx, settlePoll); err != nil {
@@ -253,7 +254,7 @@ func (s *server) awaitIdle(ctx context.Context) error {
 	return nil
 }
 
-// profileSelf writes a profile of this process's CPU until stop is called. Without a file it does nothing.
+// profileSelf profiles this process's CPU until stop is called. It does nothing if file is empty.
 func profileSelf(file string) (stop func() error, err error) {
 	if file == "" {
 		return func() error { return nil }, nil

@@ -20,7 +20,7 @@ import (
 type fakeTransport struct {
 	hub    *session.Hub
 	tenant entity.Tenant
-	wake   chan struct{} // has room for one: the writer looks at all dirty connections
+	wake   chan struct{} // capacity 1: one wakeup flushes all dirty connections
 
 	mu    sync.Mutex // guards the field below
 	dirty []*fakeConn
@@ -30,12 +30,12 @@ type fakeTransport struct {
 type fakeConn struct {
 	transport *fakeTransport
 	session   *session.Session
-	commands  int64 // sent so far; only the load's own goroutine for this connection uses it
+	commands  int64 // commands sent; used by one goroutine only
 
 	replies, refusals atomic.Int64
-	publications      atomic.Int64 // with a message, or with the news of one
-	commented         atomic.Int64 // signals of a thread
-	ended             atomic.Int64 // channels that the server has ended
+	publications      atomic.Int64 // MessageSent and Stub events
+	commented         atomic.Int64 // Commented signals
+	ended             atomic.Int64 // server-side unsubscribes
 }
 
 // Verify accepts a user id as a token.
@@ -52,7 +52,7 @@ func (f *fakeTransport) Flush() {
 	}
 }
 
-// write is the event loop. It returns when ctx ends.
+// write flushes dirty connections until ctx is canceled.
 func (f *fakeTransport) write(ctx context.Context) {
 	var conns []*fakeConn
 	for {
@@ -89,7 +89,7 @@ func (c *fakeConn) command(ctx context.Context, body string) error {
 		return err
 	}
 	if c.refusals.Swap(0) > 0 {
-		return fmt.Errorf("the server has refused %s", body)
+		return fmt.Errorf("the server rejected %s", body)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (c *fakeConn) Dirty() {
 	c.transport.dirty = append(c.transport.dirty, c)
 }
 
-// Write counts the frames in b by words that no text of the load has.
+// Write counts the frames in b by searching for markers that never occur in message text.
 func (c *fakeConn) Write(b []byte) (unsent int) {
 	count := func(word string) int64 { return int64(bytes.Count(b, []byte(word))) }
 	c.publications.Add(count(`"MessageSent"`) + count(`"Stub"`))

@@ -14,14 +14,15 @@ import (
 )
 
 const (
-	// FewestOnline is the smallest number of members who are online in a load of a tribe. With fewer, the group
-	// that it is compared with would not be large.
+	// FewestOnline is the minimum number of online members. It ensures that the comparison group is a
+	// large conversation.
 	FewestOnline = loadtest.WatchedAbove + 1
-	// rounds is how often messages and posts take turns, so that a noisy machine slows down both.
+	// rounds is the number of times that the message and post measurements alternate, so that noise
+	// affects both equally.
 	rounds = 3
-	// heardInRound is the number of messages or posts that go to everybody who is online in each round.
+	// heardInRound is the number of messages or posts fanned out to the online members per round.
 	heardInRound = 10
-	// pagesRead is the number of pages of each kind whose cost is measured.
+	// pagesRead is the number of requests measured per page type.
 	pagesRead = 200
 )
 
@@ -30,7 +31,7 @@ const (
 type tribeLoad struct {
 	*server
 	id, group    uint64
-	post, thread uint64 // the post that everybody discusses; member 1 has written it
+	post, thread uint64 // the busy post, written by member 1, and its thread
 	conns        []*fakeConn
 }
 
@@ -79,8 +80,8 @@ func (t *tribeLoad) create(ctx context.Context, r *TribeReport) error {
 	return err
 }
 
-// sendMany lets members who may be online send so many texts to a conversation, and returns the CPU time for each, in µs. done
-// waits for what follows from them.
+// sendMany sends n messages to a conversation and returns the CPU time per message in µs. done waits for
+// their effects, such as fan-out.
 func (t *tribeLoad) sendMany(ctx context.Context, what string, to uint64, n int, done func() error) (float64, error) {
 	used, err := t.cpuOf(ctx, func() error {
 		return errors.Join(t.each(ctx, what, callers, n, func(i int) error { return t.send(i%FewestOnline, to) }), done())
@@ -111,7 +112,7 @@ func (t *tribeLoad) open() error {
 	return err
 }
 
-// write measures messages, posts and comments while nobody is online.
+// write measures messages, posts and comments with no members online.
 func (t *tribeLoad) write(ctx context.Context, r *TribeReport) error {
 	if err := t.open(); err != nil {
 		return err
@@ -131,11 +132,11 @@ func (t *tribeLoad) write(ctx context.Context, r *TribeReport) error {
 	return t.open()
 }
 
-// connect brings members online, with the tribe, the thread and the group open.
+// connect connects the online members and subscribes them to the tribe, thread and group.
 func (t *tribeLoad) connect(ctx context.Context, r *TribeReport) error {
 	t.conns = make([]*fakeConn, t.plan.Online)
 	used, err := t.cpuOf(ctx, func() error {
-		return t.each(ctx, "connecting", callers/4, len(t.conns), func(n int) (err error) {
+		return t.each(ctx, "ramping up", callers/4, len(t.conns), func(n int) (err error) {
 			if t.conns[n], err = t.transport.connect(ctx, loadtest.UserName(n)); err != nil {
 				return err
 			}
@@ -146,7 +147,8 @@ func (t *tribeLoad) connect(ctx context.Context, r *TribeReport) error {
 	return err
 }
 
-// publish measures messages and posts that reach everybody who is online, once each.
+// publish measures the fan-out of messages and posts, and verifies that each online member receives them
+// once.
 func (t *tribeLoad) publish(ctx context.Context, r *TribeReport) error {
 	sent := int64(0)
 	for range rounds {
@@ -175,7 +177,7 @@ func (t *tribeLoad) everyConn(ctx context.Context, what string, has func(*fakeCo
 	return nil
 }
 
-// discuss lets members comment at the plan's rate, and counts the frames that each reader gets.
+// discuss sends comments at the plan's rate and counts the frames that each reader receives.
 func (t *tribeLoad) discuss(ctx context.Context, r *TribeReport) (err error) {
 	stop, err := profileSelf(t.plan.Profile)
 	if err != nil {
@@ -204,7 +206,7 @@ func (t *tribeLoad) discuss(ctx context.Context, r *TribeReport) (err error) {
 	return err
 }
 
-// read measures first pages, as members who have not asked before.
+// read measures the first page of posts and comments, using a different member for each request.
 func (t *tribeLoad) read(ctx context.Context, r *TribeReport) (err error) {
 	r.PostsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListPostsRequest{ConversationId: t.id}, func(reply proto.Message) (int, bool) {
 		posts := reply.(*pb.ListPostsResponse).Posts
@@ -220,12 +222,13 @@ func (t *tribeLoad) read(ctx context.Context, r *TribeReport) (err error) {
 	return err
 }
 
-// exclude measures how soon somebody's sessions lose the thread, and checks that they can no longer use it.
+// exclude measures how quickly a member is unsubscribed from the thread after a ban, a block or leaving,
+// and verifies that access is denied.
 func (t *tribeLoad) exclude(ctx context.Context, r *TribeReport) error {
 	for _, one := range []struct {
 		by, who  int
 		req      proto.Message
-		channels int64 // that end
+		channels int64 // expected unsubscribes
 		took     *float64
 	}{
 		{0, 2, &pb.RemoveRequest{ConversationId: t.id, UserId: loadtest.UserName(2)}, 2, &r.BanMs},
@@ -239,7 +242,7 @@ func (t *tribeLoad) exclude(ctx context.Context, r *TribeReport) error {
 		if _, err := t.call(one.who, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post}); err == nil || t.send(one.who, t.thread) == nil {
 			return fmt.Errorf("%s can still read or write comments after %T", loadtest.UserName(one.who), one.req)
 		}
-		if err := loadtest.Until(ctx, "the end of the channels of "+loadtest.UserName(one.who), func() bool { return t.conns[one.who].ended.Load() == one.channels }); err != nil {
+		if err := loadtest.Until(ctx, "the server to unsubscribe "+loadtest.UserName(one.who), func() bool { return t.conns[one.who].ended.Load() == one.channels }); err != nil {
 			return err
 		}
 		*one.took = float64(time.Since(began).Microseconds()) / 1000

@@ -11,17 +11,18 @@ import (
 )
 
 const (
-	// The reader of the feed is in so many tribes, besides the large one, and follows pages up to feedPlaces.
+	// The feed has feedPlaces sources: the large tribe, feedTribes other tribes, and followed pages.
 	feedTribes = 99
 	feedPlaces = 300
-	// feedPosts is the number of posts in each place. Every tenth has busyPosts.
+	// feedPosts is the number of posts per source. Every tenth source has busyPosts instead.
 	feedPosts = 5
 	busyPosts = 200
-	// feedsRead is the number of pages of each kind whose cost is measured.
+	// feedsRead is the number of requests measured per page type.
 	feedsRead = 100
 )
 
-// feed measures the feed of member 0. Each place has its own author, and they take turns, so a page has posts of 20 places.
+// feed measures member 0's feed. The sources have different authors and post round-robin, so each page
+// merges 20 sources.
 func (t *tribeLoad) feed(ctx context.Context, r *TribeReport) error {
 	places := make([]uint64, feedPlaces-1)
 	author := func(n int) string { return fmt.Sprint("author", n) }
@@ -60,7 +61,7 @@ func (t *tribeLoad) feed(ctx context.Context, r *TribeReport) error {
 	return errors.Join(errs[:]...)
 }
 
-// place gives somebody a tribe or a page, and brings member 0 into it.
+// place creates a tribe or page for owner, and has member 0 join or follow it.
 func (t *tribeLoad) place(owner string, isTribe bool) (uint64, error) {
 	if isTribe {
 		founded, err := t.callAs(owner, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Friends of " + owner, Visibility: pb.Conversation_PUBLIC})

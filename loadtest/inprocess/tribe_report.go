@@ -2,43 +2,42 @@ package inprocess
 
 import "kith/loadtest/result"
 
-// A TribeReport is the result of a load of a tribe. A missing frame, too many of them, or somebody who stays in a thread
-// after a ban ends the load. CPU times are those of the whole process, in µs.
+// A TribeReport holds the results of the tribe workload. CPU times are in µs and cover the whole process.
 type TribeReport struct {
-	CPUPerJoin    float64 `json:"server_cpu_us_per_join"`    // of a new user
-	CPUPerSession float64 `json:"server_cpu_us_per_session"` // to connect, and to subscribe three times
+	CPUPerJoin    float64 `json:"server_cpu_us_per_join"`    // includes user creation
+	CPUPerSession float64 `json:"server_cpu_us_per_session"` // one connect and three subscribes
 
-	Message       SendingReport `json:"message"` // in a group of those who are online
+	Message       SendingReport `json:"message"` // baseline: a group of the online members
 	Post          SendingReport `json:"post"`
-	CPUPerComment float64       `json:"server_cpu_us_per_comment"` // while nobody is online
+	CPUPerComment float64       `json:"server_cpu_us_per_comment"` // with no members online
 
 	Comments     int     `json:"comments"` // in the busy thread
-	Seconds      float64 `json:"seconds"`  // until its last signal
-	Cores        float64 `json:"cores"`    // that the server has used meanwhile
+	Seconds      float64 `json:"seconds"`  // duration of the busy thread
+	Cores        float64 `json:"cores"`    // mean CPU usage during the busy thread
 	FewestFrames int64   `json:"fewest_frames_of_a_reader"`
 	MostFrames   int64   `json:"most_frames_of_a_reader"`
 
 	PostsPage    PageReport `json:"page_of_posts"`
 	CommentsPage PageReport `json:"page_of_comments"`
 
-	// The feed of somebody in feedPlaces places.
+	// The feed of a user with feedPlaces sources.
 	FeedPage  PageReport `json:"first_page_of_feed"`
-	LaterPage PageReport `json:"later_page_of_feed"` // when all places have newer posts
+	LaterPage PageReport `json:"later_page_of_feed"` // every source has posts newer than the cursor
 	FoundPage PageReport `json:"page_of_discovery"`
 
-	// From the call until the person's session has lost the thread.
+	// Time from the call until the user is unsubscribed from the thread.
 	BanMs   float64 `json:"ban_ms"`
 	LeaveMs float64 `json:"leave_ms"`
 	BlockMs float64 `json:"block_ms"`
 }
 
-// A SendingReport says what a message or a post costs.
+// A SendingReport holds the CPU cost of a message or post.
 type SendingReport struct {
-	CPU            float64 `json:"server_cpu_us"` // while nobody is online
+	CPU            float64 `json:"server_cpu_us"` // with no members online
 	CPUPerReceiver float64 `json:"server_cpu_us_per_receiver"`
 }
 
-// A PageReport is about pages of a list.
+// A PageReport holds the size, CPU cost and latency of one page of a list.
 type PageReport struct {
 	Items int     `json:"items"`
 	CPU   float64 `json:"server_cpu_us"`
@@ -46,17 +45,17 @@ type PageReport struct {
 	P99Ms float64 `json:"p99_ms"`
 }
 
-// costs adds what a page costs.
+// costs adds the page's CPU and latency metrics to all.
 func (p PageReport) costs(all *result.Figures, name, row string) {
 	all.Row(row, result.CPU(name+"_cpu", "CPU", p.CPU), result.Cost(name+"_p50", "p50", p.P50Ms, result.Milliseconds), result.Cost(name+"_p99", "p99", p.P99Ms, result.Milliseconds))
 }
 
-// outGoalMillis is how long somebody may keep a thread that is no longer theirs.
+// outGoalMillis is the target time to unsubscribe a user who has lost access to a thread.
 const outGoalMillis = 1000
 
 // Checked implements loadtest.Details.
 func (*TribeReport) Checked() string {
-	return "No reader missed a post, or kept the thread after a ban, a block or leaving."
+	return "Every reader received every post, and lost access to the thread after a ban, a block or leaving."
 }
 
 // Figures implements loadtest.Details.
@@ -68,21 +67,21 @@ func (r *TribeReport) Figures(all *result.Figures) {
 	out := func(name, label string, ms float64) result.Figure {
 		return result.Cost(name, label, ms, result.Milliseconds).WithGoal(outGoalMillis)
 	}
-	all.Row("joining", result.CPU("cpu_per_join", "CPU per person", r.CPUPerJoin))
-	all.Row("coming online", result.CPU("cpu_per_session", "CPU per person, with three subscriptions", r.CPUPerSession))
-	all.Row("message in a group", result.CPU("cpu_per_message", "CPU", r.Message.CPU), result.CPU("cpu_per_delivery", "for each receiver", r.Message.CPUPerReceiver))
-	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).AsHeadline("CPU per post"), result.CPU("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).AsHeadline("CPU per receiver"))
-	all.Row("times the message", result.Ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
-		result.Ratio("post_receiver_to_message", "for each receiver", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
+	all.Row("joining", result.CPU("cpu_per_join", "CPU per user", r.CPUPerJoin))
+	all.Row("connecting", result.CPU("cpu_per_session", "CPU per user with 3 subscriptions", r.CPUPerSession))
+	all.Row("group message", result.CPU("cpu_per_message", "CPU", r.Message.CPU), result.CPU("cpu_per_delivery", "per recipient", r.Message.CPUPerReceiver))
+	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).AsHeadline("CPU per post"), result.CPU("cpu_per_post_receiver", "per recipient", r.Post.CPUPerReceiver).AsHeadline("CPU per recipient"))
+	all.Row("post relative to message", result.Ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
+		result.Ratio("post_receiver_to_message", "per recipient", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
 	all.Row("comment", result.CPU("cpu_per_comment", "CPU", r.CPUPerComment).AsHeadline("CPU per comment"))
-	all.Row("busy thread", result.Count("comments", "comments", r.Comments), result.Fact("thread_time", "in", r.Seconds, result.Seconds),
+	all.Row("busy thread", result.Count("comments", "comments", r.Comments), result.Fact("thread_time", "duration", r.Seconds, result.Seconds),
 		result.Cost("thread_cpu", "CPU", r.Cores, result.Cores))
-	all.Row("frames for each reader", result.Count("fewest_frames", "from", r.FewestFrames), result.Count("most_frames", "to", r.MostFrames),
-		result.Cost("frame_rate", "at most", float64(r.MostFrames)/r.Seconds, result.PerSecond).WithGoal(1))
+	all.Row("frames per reader", result.Count("fewest_frames", "min", r.FewestFrames), result.Count("most_frames", "max", r.MostFrames),
+		result.Cost("frame_rate", "max rate", float64(r.MostFrames)/r.Seconds, result.PerSecond).WithGoal(1))
 	page("posts", "page of posts", r.PostsPage)
 	page("comments", "page of comments", r.CommentsPage)
-	page("feed", "feed of 300 places", r.FeedPage)
-	page("later_feed", "a later page of it", r.LaterPage)
-	page("discovery", "page of discovery", r.FoundPage)
-	all.Row("out of the thread after", out("out_banned", "banned", r.BanMs), out("out_left", "left", r.LeaveMs), out("out_blocked", "blocked", r.BlockMs))
+	page("feed", "feed of 300 sources", r.FeedPage)
+	page("later_feed", "later feed page", r.LaterPage)
+	page("discovery", "discovery page", r.FoundPage)
+	all.Row("time to unsubscribe", out("out_banned", "banned", r.BanMs), out("out_left", "left", r.LeaveMs), out("out_blocked", "blocked", r.BlockMs))
 }

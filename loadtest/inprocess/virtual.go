@@ -19,17 +19,20 @@ import (
 	"kith/loadtest/result"
 )
 
-// A VirtualPlan describes a load without sockets. It measures a message on a small server, and on servers that are large in one way each.
+// A VirtualPlan configures the virtual workload, which compares CPU per message on a small baseline server
+// and on servers scaled up in one dimension each. Plan.Users, Plan.Senders and Plan.Stored size the large
+// servers, and zero skips that server. Plan.Messages is the number of messages per measurement.
 type VirtualPlan struct {
-	loadtest.Plan       // Users, Senders and Stored are those of the large servers; 0 leaves one out. Messages are those of one measurement.
-	FewUsers      int   // of the small server
-	FewSenders    int   // who are active, wherever the senders are not what is compared
-	FewStored     int   // messages in its store, when the first measurement begins
-	EntityBytes   int64 // the bound on the memory of loaded entities
+	loadtest.Plan
+	FewUsers    int   // users on the baseline server
+	FewSenders  int   // active senders, except in the senders comparison
+	FewStored   int   // messages preloaded on the baseline server
+	EntityBytes int64 // memory limit for loaded entities
 }
 
 const (
-	// youngGrowth is how many times FewStored messages are measured in the small store. With more it would no longer be small.
+	// youngGrowth times FewStored messages are measured on the baseline store. The factor is low so that
+	// the store stays small.
 	youngGrowth = 3
 	// unloadAfter is longer than any entity stays in memory without a call.
 	unloadAfter = 10 * time.Minute
@@ -42,11 +45,12 @@ type virtualLoad struct {
 	population *virtual.Population
 	pairs      int
 	found      *virtualCosts
-	stored     int // messages
+	stored     int // messages in the store
 }
 
-// Virtual measures how the cost of a message grows with senders, with users and with the store. Only one server runs at a time,
-// because they would share a heap. The small one is measured before, between and after the large ones, so that a change of the machine shows.
+// Virtual measures how CPU per message scales with senders, users and store size. Servers run one at a
+// time because they would share a heap. The baseline is measured before, between and after the large
+// servers to detect drift in machine speed.
 func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Report, err error) {
 	defer p.Progress.Clear()
 	if r, err = p.Report(ctx, &loadtest.Server{}, nil); err != nil {
@@ -70,9 +74,9 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Re
 	return r, found.report(r)
 }
 
-// withServer starts a server, signs users in, and lets them play.
+// withServer starts a server, signs in the users and calls play.
 func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCosts, r *loadtest.Report, play func(*virtualLoad, context.Context) error) (err error) {
-	debug.FreeOSMemory() // Of the server before.
+	debug.FreeOSMemory() // Release the previous server's memory.
 	s := &virtualLoad{plan: p, pairs: users / 2, found: found, population: &virtual.Population{TextBytes: p.Size, InFlight: p.InFlight}}
 	s.server, err = startServer(p.Plan, func(cfg *host.Config) (err error) {
 		s.population.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry, Log: cfg.Log})
@@ -95,7 +99,7 @@ func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCo
 	return play(s, ctx)
 }
 
-// measureSmall measures the small server.
+// measureSmall takes the baseline measurements.
 func (l *virtualLoad) measureSmall(ctx context.Context) error {
 	p, found := l.plan, l.found
 	if err := l.fill(ctx, p.FewSenders, p.FewStored); err != nil {
@@ -121,7 +125,7 @@ func (l *virtualLoad) measureBusy(ctx context.Context) error {
 // measureManyUsers measures a server with many users, who are all signed in.
 func (l *virtualLoad) measureManyUsers(ctx context.Context) error {
 	p, found := l.plan, l.found
-	if err := l.fill(ctx, p.FewSenders, l.stored+p.FewStored); err != nil { // It loads their conversations.
+	if err := l.fill(ctx, p.FewSenders, l.stored+p.FewStored); err != nil { // Loads the senders' conversations.
 		return err
 	}
 	if err := l.measure(ctx, "users", &found.many, l.fixedRound(p.FewSenders, rounds*p.Messages)); err != nil {
@@ -130,7 +134,7 @@ func (l *virtualLoad) measureManyUsers(ctx context.Context) error {
 	if err := l.measure(ctx, "wandering", &found.manyRotating, l.rotatingRound(rounds*p.Messages)); err != nil {
 		return err
 	}
-	// The server only estimates what its entities take. The heap that they leave behind shows whether it is right.
+	// Check the server's estimate of entity memory against the heap that unloading the entities frees.
 	with := liveHeap()
 	found.estimated = l.host.LoadedBytes()
 	l.clock.skipped.Add(int64(unloadAfter))
@@ -143,7 +147,6 @@ func (l *virtualLoad) measureManyUsers(ctx context.Context) error {
 	return nil
 }
 
-// measureLargeStore measures a server with a large store.
 func (l *virtualLoad) measureLargeStore(ctx context.Context) error {
 	if err := l.fill(ctx, l.plan.FewSenders, l.plan.Stored); err != nil {
 		return err
@@ -151,28 +154,29 @@ func (l *virtualLoad) measureLargeStore(ctx context.Context) error {
 	return l.measure(ctx, "store", &l.found.full, l.fixedRound(l.plan.FewSenders, rounds*l.plan.Messages))
 }
 
-// fill sends until the store has so many messages.
+// fill sends messages until the store holds at least stored of them.
 func (l *virtualLoad) fill(ctx context.Context, senders, stored int) error {
 	if stored <= l.stored {
 		return nil
 	}
-	return l.runRound(ctx, "filling", l.fixedRound(senders, stored-l.stored))
+	return l.runRound(ctx, "preloading", l.fixedRound(senders, stored-l.stored))
 }
 
-// fixedRound returns a round of about so many messages, from the same senders all the time. They are spread over all users.
+// fixedRound returns a round of roughly the given number of messages from a fixed set of senders, spaced
+// evenly across all users.
 func (l *virtualLoad) fixedRound(senders, messages int) virtual.Round {
 	tables := senders / 2
 	return virtual.Round{Slots: tables, Exchanges: tables, Messages: (messages + tables - 1) / tables, Pair: func(n int) int { return n * l.pairs / tables }}
 }
 
-// rotatingRound returns a round in which each of a pair sends one burst, and then another pair has its turn, in random order. No pair has a
-// second turn before all have had one.
+// rotatingRound returns a round that cycles through all pairs in random order. Each user sends one burst
+// per turn.
 func (l *virtualLoad) rotatingRound(messages int) virtual.Round {
 	order, burst := rand.Perm(l.pairs), 2*l.plan.InFlight
 	return virtual.Round{Slots: l.plan.FewSenders / 2, Exchanges: (messages + burst - 1) / burst, Messages: burst, Pair: func(n int) int { return order[n%len(order)] }}
 }
 
-// runRound runs a round, and watches the memory of the entities meanwhile.
+// runRound runs r and tracks peak entity memory.
 func (l *virtualLoad) runRound(ctx context.Context, what string, r virtual.Round) error {
 	shown := l.plan.Progress.Stage(what, r.Exchanges*r.Messages)
 	r.Tick = func(messages int) {
@@ -183,8 +187,8 @@ func (l *virtualLoad) runRound(ctx context.Context, what string, r virtual.Round
 	return l.population.Run(ctx, r)
 }
 
-// measure adds the CPU time of a round's messages, with the compactions and the collection of garbage that they cause. Then it
-// compares some histories.
+// measure runs r and appends its CPU per message to costs, including the resulting compactions and garbage
+// collection. It then verifies a sample of histories.
 func (l *virtualLoad) measure(ctx context.Context, name string, costs *[]float64, r virtual.Round) error {
 	if err := l.awaitIdle(ctx); err != nil {
 		return err
@@ -210,8 +214,9 @@ func (l *virtualLoad) measure(ctx context.Context, name string, costs *[]float64
 	return l.readBack()
 }
 
-// pendingGCCost returns the part of the next collection that the garbage so far has caused. With a large heap, collections are
-// rare and long, and a measurement would otherwise have one or none by chance.
+// pendingGCCost returns the share of the next GC cycle's CPU time that is due to the garbage allocated so
+// far. With a large heap, cycles are rare and expensive, so results would otherwise depend on whether one
+// happened to run.
 func pendingGCCost() (time.Duration, error) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/goal:bytes"}}
 	metrics.Read(heap)
@@ -223,16 +228,16 @@ func pendingGCCost() (time.Duration, error) {
 	return time.Duration(part * float64(after.CPU-before.CPU)), errors.Join(unknown, err)
 }
 
-// liveHeap returns the bytes of the heap without garbage.
+// liveHeap returns the size of the live heap in bytes.
 func liveHeap() int64 {
 	runtime.GC()
-	runtime.GC() // Pools keep their contents through one collection.
+	runtime.GC() // sync.Pool contents survive one cycle.
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
 
-// readBack compares the history of some of the last visits with what was sent.
+// readBack verifies the history of a sample of the most recent exchanges.
 func (l *virtualLoad) readBack() error {
 	last := l.population.Last()
 	for i := 0; i < len(last); i += max(1, len(last)/loadtest.ReadConversations) {
@@ -244,7 +249,7 @@ func (l *virtualLoad) readBack() error {
 			return page.(*pb.HistoryResponse), nil
 		})
 		if err != nil {
-			return exit.Errorf(exit.Wrong, "the history is not what was sent: %w", err)
+			return exit.Errorf(exit.Wrong, "history verification failed: %w", err)
 		}
 	}
 	return nil

@@ -10,29 +10,31 @@ import (
 )
 
 const (
-	// growthGoal is how many times its cost on the small server a message may cost on a large one.
+	// growthGoal is the target CPU per message on a large server, relative to the baseline.
 	growthGoal = 1.2
-	// busyAllowance is how many times their bound the entities may take for a moment: those with calls in progress cannot be unloaded,
-	// and the others only after a commit.
+	// busyAllowance is the factor by which entity memory may briefly exceed its limit. Entities with calls
+	// in progress cannot be evicted, and eviction only runs after a commit.
 	busyAllowance = 1.25
-	// unevenAbove is the ratio of the small server's highest and lowest cost from which the other ratios are in doubt.
+	// unevenAbove is the max/min ratio of the baseline measurements above which the report warns about
+	// noise.
 	unevenAbove = 1.15
 )
 
-// virtualCosts is what a virtual load has found. The lists have the CPU time of a message in µs, for each measurement.
+// virtualCosts holds the results of the virtual workload. Each slice contains the CPU per message in µs,
+// one value per measurement.
 type virtualCosts struct {
 	plan VirtualPlan
 
-	young, few, fewRotating        []float64 // on the small server
+	young, few, fewRotating        []float64 // baseline
 	busy, many, manyRotating, full []float64
 
-	mostLoaded   int64 // bytes of entities by the server's estimate, at any time
-	estimated    int64 // the same after the wandering
-	entitiesHeap int64 // what they really took then
+	mostLoaded   int64 // peak entity memory in bytes, as estimated by the server
+	estimated    int64 // estimated entity memory after the rotating round
+	entitiesHeap int64 // measured entity memory after the rotating round
 	sessionsHeap int64 // the rest of the heap
 }
 
-// report adds the figures. It returns an error if the bound on the entities has not held.
+// report adds the metrics to r. It returns an error if entity memory exceeded its limit.
 func (c *virtualCosts) report(r *loadtest.Report) error {
 	p, number := c.plan, func(n int) string { return result.Number(float64(n)) }
 	compare := func(name, row, few string, small, large []float64) {
@@ -41,22 +43,22 @@ func (c *virtualCosts) report(r *loadtest.Report) error {
 				result.Ratio(name+"_ratio", "ratio", mean(large), mean(small)).WithGoal(growthGoal).AsHeadline(row))
 		}
 	}
-	r.More.Row("small server", result.CPU("cpu_per_message", "CPU per message", mean(c.few)),
-		result.Fact("small_spread", "highest to lowest", slices.Max(c.few)/slices.Min(c.few), result.Times))
+	r.More.Row("baseline", result.CPU("cpu_per_message", "CPU per message", mean(c.few)),
+		result.Fact("small_spread", "max/min", slices.Max(c.few)/slices.Min(c.few), result.Times))
 	compare("senders", number(p.Senders)+" active senders", number(p.FewSenders), c.few, c.busy)
-	compare("users", number(p.Users)+" users, the same "+number(p.FewSenders)+" active", number(p.FewUsers), c.few, c.many)
-	compare("wandering", number(p.Users)+" users who take turns", number(p.FewUsers), c.fewRotating, c.manyRotating)
+	compare("users", number(p.Users)+" users, "+number(p.FewSenders)+" active", number(p.FewUsers), c.few, c.many)
+	compare("wandering", number(p.Users)+" rotating users", number(p.FewUsers), c.fewRotating, c.manyRotating)
 	compare("store", number(p.Stored)+" stored messages", number(p.FewStored), c.young, c.full)
-	r.More.Row("entities", result.Cost("entities_most", "at most", float64(c.mostLoaded), result.Bytes),
-		result.Fact("entities_bound", "bound", float64(p.EntityBytes), result.Bytes))
+	r.More.Row("entity memory", result.Cost("entities_most", "peak", float64(c.mostLoaded), result.Bytes),
+		result.Fact("entities_bound", "limit", float64(p.EntityBytes), result.Bytes))
 	if p.Users > 0 {
-		r.More.Row("entities after the turns", result.Fact("entities_estimate", "estimate", float64(c.estimated), result.Bytes),
+		r.More.Row("entity memory after rotation", result.Fact("entities_estimate", "estimate", float64(c.estimated), result.Bytes),
 			result.Cost("entities_heap", "heap", float64(c.entitiesHeap), result.Bytes))
 		r.More.Row("other heap", result.Cost("heap_per_user", "per signed-in user", float64(c.sessionsHeap)/float64(p.Users), result.Bytes))
 	}
-	r.Checked = append(r.Checked, "Each message arrived once and in order, and the histories that were read back have them.")
+	r.Checked = append(r.Checked, "Every message was delivered exactly once and in order, and the sampled histories matched.")
 	if slices.Max(c.few) > unevenAbove*slices.Min(c.few) {
-		r.Warnings = append(r.Warnings, "The small server's cost has changed during the run, so the ratios are uncertain. Something else may have used the machine.")
+		r.Warnings = append(r.Warnings, "The baseline varied during the run, so the ratios are unreliable. Other programs may have been using the machine.")
 	}
 	return c.checkBound(r)
 }
@@ -65,11 +67,11 @@ func (c *virtualCosts) checkBound(r *loadtest.Report) error {
 	bound, most := float64(c.plan.EntityBytes), float64(max(c.mostLoaded, c.entitiesHeap))
 	switch {
 	case most > busyAllowance*bound:
-		return exit.Errorf(exit.Missed, "the entities took %s, although their bound is %s", result.Bytes.Format(most), result.Bytes.Format(bound))
+		return exit.Errorf(exit.Missed, "entity memory reached %s, exceeding the limit of %s", result.Bytes.Format(most), result.Bytes.Format(bound))
 	case busyAllowance*float64(c.mostLoaded) < bound:
-		r.Warnings = append(r.Warnings, "The entities never came near their bound, so it was not tested. Lower --entities.")
+		r.Warnings = append(r.Warnings, "Entity memory stayed well below its limit, so eviction was not tested. Lower --entities.")
 	default:
-		r.Checked = append(r.Checked, fmt.Sprintf("The entities reached their bound, and never took more than %.2f times as much.", most/bound))
+		r.Checked = append(r.Checked, fmt.Sprintf("Entity memory reached its limit and peaked at %.2f times the limit.", most/bound))
 	}
 	return nil
 }

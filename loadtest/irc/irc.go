@@ -18,26 +18,26 @@ import (
 // Kind is the type of a channel event.
 type Kind uint8
 
-// What can happen.
+// Event types.
 const (
-	Said   Kind = iota // Nick has said Text
-	Joined             // Nick has joined
-	Left               // Nick has left
+	Said   Kind = iota // Nick sent Text
+	Joined             // Nick joined the channel
+	Left               // Nick left the channel
 )
 
 // A Line is one event in the channel.
 type Line struct {
 	Kind   Kind
 	Nick   string
-	Text   string // if Said; an action begins with "/me "
+	Text   string // set for Said; actions start with "/me "
 	Minute int    // minute of the day; -1 for lines without a time
 }
 
-// maxLineBytes bounds a line. The longest line in ten years of #ubuntu has 600 bytes.
+// maxLineBytes limits the line length. The longest line in ten years of #ubuntu logs is 600 bytes.
 const maxLineBytes = 64 << 10
 
-// Patterns for a nick. With spaced, old logs may have added a space after each ]; with
-// old, they always have.
+// Nick patterns. Old logs insert a space after each ]. The space is optional in spaced and required in
+// old.
 const (
 	spaced = `((?:[^\s\]>]|\] ?)+)`
 	old    = `((?:[^\s\]]|\] )+)`
@@ -105,14 +105,13 @@ func parse(text string) (happened []Line, known bool) {
 // nick removes the spaces that old logs have added.
 func nick(text string) string { return strings.ReplaceAll(text, " ", "") }
 
-// minute returns the minute of the day. The regular expressions match only digits
-// there.
+// minute returns the minute of the day from a match whose first two groups are HH and MM.
 func minute(m []string) int {
 	digit := func(b byte) int { return int(b - '0') }
 	return (digit(m[1][0])*10+digit(m[1][1]))*60 + digit(m[2][0])*10 + digit(m[2][1])
 }
 
-// maxUserID is the longest user id of a server, in bytes.
+// maxUserID is the server's limit on user ID length, in bytes.
 const maxUserID = 64
 
 // UserID converts a nick to a user id. IRC allows nearly the same characters.
@@ -126,7 +125,8 @@ func UserID(nick string) string {
 	return strings.ToValidUTF8(id[:min(len(id), maxUserID)], "")
 }
 
-// MessageText returns the text to send. IRC allows empty messages, Kith does not.
+// MessageText returns the text to send. An empty text becomes a space, because Kith rejects empty
+// messages.
 func (l Line) MessageText() string {
 	if l.Text == "" {
 		return " "

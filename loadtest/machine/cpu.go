@@ -15,17 +15,17 @@ import (
 	"kith/loadtest/result"
 )
 
-// ticks is how many units of time in /proc make a second: USER_HZ, which is 100 on all platforms.
+// ticks is USER_HZ, the number of /proc time units per second. It is 100 on all platforms.
 const ticks = 100
 
-// Times are seconds of the processors that this process may use, since the machine has started.
+// Times holds the idle and steal seconds since boot, summed over the CPUs that this process may use.
 type Times struct {
 	At           time.Time
 	Cores        int
 	Idle, Stolen float64
 }
 
-// ReadTimes reads them from /proc/stat.
+// ReadTimes reads the current Times from /proc/stat.
 func ReadTimes() (t Times, err error) {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {
@@ -38,7 +38,7 @@ func ReadTimes() (t Times, err error) {
 	t.At = time.Now()
 	var allowed []uint64
 	if self, err := proc.Self(); err == nil {
-		status, _ := self.NewStatus() // Without it all processors count.
+		status, _ := self.NewStatus() // On error, count all CPUs.
 		allowed = status.CpusAllowedList
 	}
 	for n, cpu := range stat.CPU {
@@ -49,8 +49,8 @@ func ReadTimes() (t Times, err error) {
 	return t, nil
 }
 
-// BusySince returns the seconds of work since an earlier reading. It is what idleness leaves: the kernel measures that exactly, but only
-// samples the other times at its ticks, which misses short work.
+// BusySince returns the busy CPU seconds since before. It derives them from idle time, which the kernel
+// tracks exactly. Busy time is only sampled at ticks and misses short bursts.
 func (t Times) BusySince(before Times) float64 {
 	return max(float64(t.Cores)*t.At.Sub(before.At).Seconds()-(t.Idle-before.Idle)-(t.Stolen-before.Stolen), 0)
 }
@@ -63,7 +63,7 @@ type Snapshot struct {
 	processes map[int]procfs.ProcStat
 }
 
-// TakeSnapshot returns nil on a system without /proc.
+// TakeSnapshot reads the current CPU times. It returns nil if /proc is unavailable.
 func TakeSnapshot() *Snapshot {
 	all, err := procfs.AllProcs()
 	if err != nil {
@@ -71,7 +71,7 @@ func TakeSnapshot() *Snapshot {
 	}
 	c := &Snapshot{self: os.Getpid(), processes: map[int]procfs.ProcStat{}}
 	for _, p := range all {
-		if stat, err := p.Stat(); err == nil { // Else it has ended meanwhile.
+		if stat, err := p.Stat(); err == nil { // Skip processes that have exited.
 			c.processes[p.PID] = stat
 		}
 	}
@@ -81,17 +81,17 @@ func TakeSnapshot() *Snapshot {
 	return c
 }
 
-// StartedAt returns the process that has started at a time, in seconds since 1970, or 0. That is how a server which somebody else has
-// started is found: its metrics have the time, but not its id.
+// StartedAt returns the PID of the process that started at the given Unix time, or 0. It identifies an
+// external server, whose metrics expose its start time but not its PID.
 func StartedAt(seconds float64) (pid int) {
-	all, _ := procfs.AllProcs() // Without /proc it is not found.
+	all, _ := procfs.AllProcs() // Without /proc, return 0.
 	most := uint(0)
 	for _, p := range all {
 		stat, err := p.Stat()
 		if err != nil {
 			continue
 		}
-		// A script and the server that it runs can start in the same tick.
+		// A wrapper script can start in the same tick as the server, so prefer the busier process.
 		if at, err := stat.StartTime(); err == nil && math.Abs(at-seconds) < 0.5/ticks && stat.UTime+stat.STime >= most {
 			pid, most = p.PID, stat.UTime+stat.STime
 		}
@@ -99,21 +99,21 @@ func StartedAt(seconds float64) (pid int) {
 	return pid
 }
 
-// CPUUsage divides the CPU seconds of a period among the load, the server and others. The zero
-// value is an empty period.
+// CPUUsage attributes the CPU seconds of a period to the load generator, the server and other programs.
+// The zero value is an empty period.
 type CPUUsage struct {
-	seconds, capacity float64 // that have passed; the same for all cores
-	load              float64 // this process, and those that it has started besides the server
+	seconds, capacity float64 // elapsed time, and elapsed time multiplied by cores
+	load              float64 // this process and its children, except the server
 	server            float64
-	kernel            float64 // its threads, which mostly work for the server's disk and sockets
+	kernel            float64 // kernel threads, mostly doing the server's I/O
 	foreign, stolen   float64
-	byName            map[string]float64 // of foreign; without processes that have ended, or that this one cannot see
+	byName            map[string]float64 // foreign by program; omits exited and hidden processes
 }
 
-// kernelThread is PF_KTHREAD among the flags of a process.
+// kernelThread is the process flag PF_KTHREAD.
 const kernelThread = 0x00200000
 
-// Add adds the time between two censuses. servers are the processes of the server, whoever has started them.
+// Add adds the CPU time between two snapshots. servers lists the PIDs of the server's processes.
 func (u *CPUUsage) Add(before, after *Snapshot, servers []int) {
 	if before == nil || after == nil {
 		return
@@ -143,7 +143,8 @@ func (u *CPUUsage) Add(before, after *Snapshot, servers []int) {
 	u.stolen += after.times.Stolen - before.times.Stolen
 }
 
-// family returns the seconds of all processes of the run. Those that have ended are in the times of their parents.
+// family returns the CPU seconds of the load generator, the servers and their descendants, including
+// exited children.
 func (s *Snapshot) family(servers []int) (seconds float64) {
 	for pid, p := range s.processes {
 		if s.belongs(pid, servers) {
@@ -154,7 +155,7 @@ func (s *Snapshot) family(servers []int) (seconds float64) {
 }
 
 func (s *Snapshot) belongs(pid int, servers []int) bool {
-	for range len(s.processes) { // Ids can be used again during a snapshot, so parents could form a circle.
+	for range len(s.processes) { // Bounded, because PID reuse could create a cycle.
 		if pid == 0 {
 			break
 		}
@@ -167,15 +168,16 @@ func (s *Snapshot) belongs(pid int, servers []int) bool {
 }
 
 const (
-	// spoiledAbove is the part of the processors that others may have before the figures suffer by more than two runs differ anyway.
+	// spoiledAbove is the share of CPU used by other programs that triggers a warning, because the effect
+	// exceeds run-to-run noise.
 	spoiledAbove = 2 * result.NoisePercent / 100.0
-	// minSeconds is the shortest time that ticks can divide.
+	// minSeconds is the shortest period that can be attributed at tick resolution.
 	minSeconds = 0.5
-	// maxNames bounds the programs that a warning names.
+	// maxNames limits the programs listed in a warning.
 	maxNames = 3
 )
 
-// Figures returns the shares, in cores.
+// Figures returns the CPU usage of each category in cores.
 func (u *CPUUsage) Figures() (all result.Figures) {
 	if u.seconds < minSeconds {
 		return nil
@@ -183,29 +185,29 @@ func (u *CPUUsage) Figures() (all result.Figures) {
 	share := func(name, label string, seconds float64) result.Figure {
 		return result.Fact(name, label, math.Round(100*seconds/u.seconds)/100, result.Cores)
 	}
-	const row = "processors used by"
+	const row = "CPU usage"
 	if u.server > 0 {
-		all.Row(row, share("server_cores", "the server", u.server))
+		all.Row(row, share("server_cores", "server", u.server))
 	}
-	all.Row(row, share("load_cores", "the load", u.load), share("kernel_cores", "kernel threads", u.kernel))
-	all.Row("and by others", share("foreign_cores", "programs", u.foreign), share("stolen_cores", "virtual machines", u.stolen))
+	all.Row(row, share("load_cores", "load generator", u.load), share("kernel_cores", "kernel threads", u.kernel))
+	all.Row("CPU contention", share("foreign_cores", "other programs", u.foreign), share("stolen_cores", "steal", u.stolen))
 	return all
 }
 
-// Warnings say who has spoiled the figures.
+// Warnings describes any CPU contention that may have distorted the results.
 func (u *CPUUsage) Warnings() (all []string) {
 	if u.seconds < minSeconds {
 		return nil
 	}
-	const so = " So rates are lower and latencies higher than this machine allows."
+	const so = " This lowers throughput and raises latency."
 	if u.foreign > spoiledAbove*u.capacity {
-		all = append(all, fmt.Sprintf("Other programs used %.0f %% of the processors%s.%s Run the load again when it is quiet.", 100*u.foreign/u.capacity, u.names(), so))
+		all = append(all, fmt.Sprintf("Other programs used %.0f%% of the CPU%s.%s Rerun the test on an idle machine.", 100*u.foreign/u.capacity, u.names(), so))
 	}
 	if u.stolen > spoiledAbove*u.capacity {
-		all = append(all, fmt.Sprintf("The host of this virtual machine gave %.0f %% of the processors to others.%s", 100*u.stolen/u.capacity, so))
+		all = append(all, fmt.Sprintf("The hypervisor gave %.0f%% of the CPU to other virtual machines.%s", 100*u.stolen/u.capacity, so))
 	}
 	if u.load > 0.9*u.seconds && u.server > 0 && u.load > u.server {
-		all = append(all, "The load used a whole core, and more than the server. So the rate may be its limit, and not that of the server.")
+		all = append(all, "The load generator used a full core and more CPU than the server, so it may be the bottleneck.")
 	}
 	return all
 }
@@ -216,5 +218,5 @@ func (u *CPUUsage) names() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " (among them " + strings.Join(names[:min(len(names), maxNames)], ", ") + ")"
+	return " (including " + strings.Join(names[:min(len(names), maxNames)], ", ") + ")"
 }

@@ -20,7 +20,8 @@ import (
 	"kith/loadtest/result"
 )
 
-// Describe returns the machine and the limits of this process, which a server inherits if the load starts it.
+// Describe returns the machine's specifications and this process's resource limits, which a spawned server
+// inherits.
 func Describe() []result.Setting {
 	all := describe(os.DirFS("/"), os.Environ())
 	var files syscall.Rlimit
@@ -57,19 +58,19 @@ func describe(root fs.FS, environment []string) (all []result.Setting) {
 		case slices.Contains([]string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG"}, name):
 			add(name, value)
 		case strings.HasPrefix(name, "KITH_"):
-			add(name, "is set") // It may be a secret, and people publish results.
+			add(name, "is set") // The value may be a secret, and results get shared.
 		}
 	}
 	return all
 }
 
-// read returns a file, or nothing if there is none.
+// read returns a file's trimmed contents, or "" on error.
 func read(root fs.FS, name string) string {
-	text, _ := fs.ReadFile(root, name) // Then the result does not state it.
+	text, _ := fs.ReadFile(root, name) // Missing values are omitted from the report.
 	return strings.TrimSpace(string(text))
 }
 
-// field returns the value in the first line "name: value" of a text.
+// field returns the value of the first "name: value" line in text.
 func field(text, name string) string {
 	for line := range strings.Lines(text) {
 		if key, value, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == name {
@@ -79,7 +80,8 @@ func field(text, name string) string {
 	return ""
 }
 
-// quota returns the lowest limit of CPU of this process's cgroup and its parents, in either version of cgroups.
+// quota returns the lowest CPU limit of this process's cgroup and its ancestors. It supports cgroup v1 and
+// v2.
 func quota(root fs.FS) string {
 	var limits []float64
 	for line := range strings.Lines(read(root, "proc/self/cgroup")) {
@@ -105,13 +107,13 @@ func quota(root fs.FS) string {
 	return result.Cores.Format(slices.Min(limits))
 }
 
-// Disk returns the type of the file system that a folder is on, such as ext4, or nothing if it is not known.
+// Disk returns the type of the file system that contains dir, such as "ext4", or "" if unknown.
 func Disk(dir string) (kind string) {
 	dir, _ = filepath.Abs(dir) // If it fails, no mount matches.
 	if real, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = real
 	}
-	mounts, _ := procfs.GetMounts() // Only Linux has them.
+	mounts, _ := procfs.GetMounts() // Linux only.
 	longest := 0
 	for _, m := range mounts {
 		if at := strings.TrimSuffix(m.MountPoint, "/") + "/"; strings.HasPrefix(dir+"/", at) && len(at) >= longest {

@@ -66,9 +66,9 @@ func TestCPUUsage_AttributesEverySecond(t *testing.T) {
 func TestCPUUsage_WarnsOnlyOfInterference(t *testing.T) {
 	for want, u := range map[string]*CPUUsage{
 		"[]": tenSeconds(map[int]uint{self: 5, server: 11, kernel: 3, stranger: 1}, 0),
-		"[Other programs used 25 % of the processors (among them compiler).": tenSeconds(map[int]uint{server: 10, stranger: 5}, 0),
-		"[The host of this virtual machine gave 20 %":                        tenSeconds(map[int]uint{server: 10}, 4),
-		"[The load used a whole core":                                        tenSeconds(map[int]uint{self: 10, server: 4}, 0),
+		"[Other programs used 25% of the CPU (including compiler).": tenSeconds(map[int]uint{server: 10, stranger: 5}, 0),
+		"[The hypervisor gave 20%":                                  tenSeconds(map[int]uint{server: 10}, 4),
+		"[The load generator used a full core":                      tenSeconds(map[int]uint{self: 10, server: 4}, 0),
 	} {
 		if got := fmt.Sprint(u.Warnings()); !strings.HasPrefix(got, want) {
 			t.Errorf("the warnings are %s, want %s", got, want)

@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// socketObjects are the kernel's caches from which each socket in an event loop takes one object. A kernel may lack the small ones,
-// or merge them with others.
+// socketObjects lists the slab caches from which each epoll-registered socket allocates one object. Some
+// kernels omit or merge the small caches.
 var socketObjects = []string{"TCP", "sock_inode_cache", "dentry", "filp", "eventpoll_epi", "eventpoll_pwq", "ep_head", "lsm_inode_cache", "lsm_file_cache"}
 
-// SocketBytes returns the kernel's memory for one end of a silent connection, which has no buffers. It is NaN unless this process is
-// root on Linux. The growth of all of the kernel's memory needs no root, but any program that reads files changes it by half.
+// SocketBytes returns the kernel memory used by one idle socket, which has no buffers. It requires root on
+// Linux and otherwise returns NaN. Measuring total kernel memory would not need root, but unrelated file
+// reads can skew that by 50%.
 func SocketBytes() float64 {
-	text, _ := os.ReadFile("/proc/slabinfo") // Without it nothing is found.
+	text, _ := os.ReadFile("/proc/slabinfo") // On error, the result is NaN.
 	return socketBytes(string(text), os.Getpagesize())
 }
 
@@ -27,8 +28,8 @@ func socketBytes(slabinfo string, pageBytes int) (sum float64) {
 		if len(columns) <= slabPages || !slices.Contains(socketObjects, columns[name]) {
 			continue
 		}
-		objects, _ := strconv.ParseFloat(columns[perSlab], 64) // The kernel writes numbers here.
-		pages, _ := strconv.ParseFloat(columns[slabPages], 64) // Likewise.
+		objects, _ := strconv.ParseFloat(columns[perSlab], 64) // Always numeric.
+		pages, _ := strconv.ParseFloat(columns[slabPages], 64) // Always numeric.
 		sum, found = sum+pages*float64(pageBytes)/objects, found || columns[name] == "TCP"
 	}
 	if !found {

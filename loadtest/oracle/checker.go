@@ -6,16 +6,15 @@ import (
 	"math/bits"
 )
 
-// Counts is the result of a run.
+// Counts holds the message totals and violations found by a Checker.
 type Counts struct {
 	Sent      uint64 // messages written to a socket
-	Acked     uint64 // of these, the server has acknowledged as durable
+	Acked     uint64 // messages acknowledged as durable
 	Delivered uint64 // first deliveries, to all members except the sender
-	// Lost counts missing deliveries of messages that the server has: it acknowledged
-	// them, or delivered them to somebody.
+	// Lost counts missing deliveries of messages that the server acknowledged or delivered to another
+	// member.
 	Lost uint64
-	// Duplicated counts deliveries that are not the first one of a sent message:
-	// repetitions, and texts that nobody sent.
+	// Duplicated counts repeated deliveries and acks, and deliveries of messages that were never sent.
 	Duplicated uint64
 	// Reordered counts deliveries out of order: after a later message, with different
 	// seqs for different members, or after a gap in the seqs.
@@ -25,7 +24,7 @@ type Counts struct {
 	Unknown uint64
 }
 
-// Plus returns the sum.
+// Plus returns the field-wise sum of c and d.
 func (c Counts) Plus(d Counts) Counts {
 	return Counts{
 		c.Sent + d.Sent, c.Acked + d.Acked, c.Delivered + d.Delivered,
@@ -38,7 +37,7 @@ func (c Counts) Err() error {
 	if c.Lost == 0 && c.Duplicated == 0 && c.Reordered == 0 {
 		return nil
 	}
-	return fmt.Errorf("the server did not deliver correctly: of %d messages, %d deliveries were lost, %d were duplicated or invented, %d were out of order",
+	return fmt.Errorf("delivery check failed for %d messages: %d deliveries lost, %d duplicated or never sent, %d out of order",
 		c.Sent, c.Lost, c.Duplicated, c.Reordered)
 }
 
@@ -55,17 +54,17 @@ type Checker struct {
 	senders     []sender
 	members     []member
 	counts      Counts
-	outstanding int64 // acknowledgements and deliveries that are still missing
+	outstanding int64 // acks and deliveries still expected
 
 	low, high uint64 // range of the seqs that were received
 	faults    []string
 	finished  bool
 }
 
-// A sender numbers their messages from 0.
+// A sender tracks one member's outgoing messages, which are numbered from 0.
 type sender struct {
 	sent    uint64
-	flights []pendingMessage // in progress; message n is at n modulo the length, which is a power of two
+	flights []pendingMessage // ring buffer indexed by message number; length is a power of two
 }
 
 // pendingMessage is a message that is not yet acknowledged, or not yet delivered to all other
@@ -76,13 +75,13 @@ type pendingMessage struct {
 	seq   uint64 // as first reported by the server; 0 until then
 	waits int    // other members who have not received it yet
 	acked bool
-	under bool // in progress
+	under bool // in flight
 }
 
 // A member receives the messages of the conversation.
 type member struct {
-	seq     uint64   // the highest one received; 0 if none
-	holes   uint64   // lower seqs that were not received
+	seq     uint64   // highest seq received; 0 if none
+	holes   uint64   // number of skipped seqs
 	next    []uint64 // by sender: the number of the next expected message
 	missing map[message]struct{}
 }
@@ -95,22 +94,21 @@ type message struct {
 
 // Config describes a conversation.
 type Config struct {
-	Number   int // in this run
+	Number   int // index of the conversation within the run
 	Members  int
 	Senders  int
-	InFlight int  // most messages in flight of each sender
+	InFlight int  // maximum in-flight messages per sender
 	HearOwn  bool // senders also receive their own messages
 }
 
-// NewChecker returns the account of a conversation without messages.
+// NewChecker returns a Checker for an empty conversation.
 func NewChecker(signer *Signer, r Config) *Checker {
 	a := &Checker{
 		signer: signer, number: r.Number, hearOwn: r.HearOwn,
 		senders: make([]sender, r.Senders), members: make([]member, r.Members), Free: func(int) {},
 	}
 	for i := range a.senders {
-		// A message that never arrives keeps its place. The additional places let its
-		// sender send some more messages before it has to stop.
+		// A lost message never frees its slot. The spare slots let the sender continue for a while.
 		a.senders[i].flights = make([]pendingMessage, 1<<bits.Len(uint(2*r.InFlight)))
 	}
 	for i := range a.members {
@@ -119,21 +117,23 @@ func NewChecker(signer *Signer, r Config) *Checker {
 	return a
 }
 
-// WithoutSeqs is for a server that does not number the messages of a conversation: all have the same seq, and only the order of each
-// sender is checked. It also replaces Rules.HearOwn. Call it before the first message.
+// WithoutSeqs restricts the checks to per-sender order, for servers that do not assign sequence numbers.
+// The caller must then pass a constant seq. hearOwn overrides Config.HearOwn. Call it before the first
+// message.
 func (c *Checker) WithoutSeqs(hearOwn bool) { c.noSeqs, c.hearOwn = true, hearOwn }
 
-// CanSend reports whether a sender has a free place for another message. It has one
-// unless an old message is still missing.
+// CanSend reports whether the sender's window has a free slot. It is false while an undelivered message
+// occupies the next slot.
 func (c *Checker) CanSend(sender int) bool {
 	s := &c.senders[sender]
 	return !s.flights[s.sent&uint64(len(s.flights)-1)].under
 }
 
-// maxFlights bounds the places of one sender. 65,536 take 2.5 MiB.
+// maxFlights limits a sender's window to 2.5 MiB.
 const maxFlights = 1 << 16
 
-// GrowWindow is CanSend for a sender who does not wait for deliveries: it adds places if there is no free one.
+// GrowWindow is like CanSend, but doubles a full window. Open-loop senders use it because they do not wait
+// for deliveries.
 func (c *Checker) GrowWindow(sender int) bool {
 	s := &c.senders[sender]
 	if !c.CanSend(sender) && len(s.flights) < maxFlights {
@@ -148,7 +148,7 @@ func (c *Checker) GrowWindow(sender int) bool {
 	return c.CanSend(sender)
 }
 
-// Send turns text into the sender's next message and returns its number.
+// Send records the sender's next message, signs text in place, and returns the message number.
 func (c *Checker) Send(sender int, text []byte, now int64) (n uint64) {
 	s := &c.senders[sender]
 	n = s.sent
@@ -156,14 +156,15 @@ func (c *Checker) Send(sender int, text []byte, now int64) (n uint64) {
 	c.signer.Write(text, c.number, sender, n)
 	s.flights[n&uint64(len(s.flights)-1)] = pendingMessage{n: n, at: now, waits: len(c.members) - 1, under: true}
 	c.counts.Sent++
-	c.outstanding += int64(len(c.members)) // The acknowledgement, and the deliveries to all others.
+	c.outstanding += int64(len(c.members)) // One ack, plus one delivery per other member.
 	if c.hearOwn {
 		c.outstanding++
 	}
 	return n
 }
 
-// Unacked yields the numbers of a sender's messages that are not acknowledged, in order. Each time, text is that message.
+// Unacked yields the numbers of the sender's unacknowledged messages in order. It writes each message into
+// text before yielding its number.
 func (c *Checker) Unacked(sender int, text []byte) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		s := &c.senders[sender]
@@ -178,7 +179,7 @@ func (c *Checker) Unacked(sender int, text []byte) iter.Seq[uint64] {
 	}
 }
 
-// flight returns a message that is in progress, or nil.
+// flight returns the sender's nth message if it is in flight, or nil.
 func (c *Checker) flight(sender int, n uint64) *pendingMessage {
 	s := &c.senders[sender]
 	if f := &s.flights[n&uint64(len(s.flights)-1)]; f.under && f.n == n {
@@ -196,7 +197,7 @@ func (c *Checker) Acked(sender int, n, seq uint64) (at int64, ok bool) {
 	}
 	if f == nil || f.acked {
 		c.counts.Duplicated++
-		c.fault("sender %d received an acknowledgement for message %d, which was not sent or was acknowledged before", sender, n)
+		c.fault("sender %d received an ack for message %d, which was never sent or already acknowledged", sender, n)
 		return 0, false
 	}
 	f.acked = true
@@ -215,7 +216,7 @@ func (c *Checker) Delivered(to int, seq uint64, text []byte) (at int64, ok bool)
 	conversation, from, n, sealed := c.signer.Verify(text)
 	if !sealed || conversation != c.number || from >= len(c.senders) || n >= c.senders[from].sent {
 		c.counts.Duplicated++
-		c.fault("member %d received at seq %d a message that nobody sent: %.80q", to, seq, text)
+		c.fault("member %d received a message at seq %d that was never sent: %.80q", to, seq, text)
 		return 0, false
 	}
 	m := &c.members[to]
@@ -280,8 +281,7 @@ func (m *member) take(sender int, n uint64) (fresh, late bool) {
 	return late, late
 }
 
-// advance advances the member's position. early is true if the seq is not higher than the
-// position.
+// advance moves the member's position to seq. early is true if seq is not beyond the current position.
 func (m *member) advance(seq uint64) (early bool) {
 	if seq <= m.seq {
 		m.holes -= min(m.holes, 1)
@@ -294,7 +294,7 @@ func (m *member) advance(seq uint64) (early bool) {
 	return false
 }
 
-// checkSeq checks that everybody gets the same seq for a message.
+// checkSeq verifies that the ack and all deliveries of a message carry the same seq.
 func (c *Checker) checkSeq(f *pendingMessage, seq uint64, sender int) {
 	if f.seq == 0 {
 		f.seq = seq
@@ -305,7 +305,7 @@ func (c *Checker) checkSeq(f *pendingMessage, seq uint64, sender int) {
 	}
 }
 
-// settle frees the place of a message that is acknowledged and delivered.
+// settle frees a message's slot once it is acknowledged and fully delivered.
 func (c *Checker) settle(sender int, f *pendingMessage) {
 	if f.acked && f.waits == 0 {
 		f.under = false
@@ -313,7 +313,7 @@ func (c *Checker) settle(sender int, f *pendingMessage) {
 	}
 }
 
-// Outstanding returns how many acknowledgements and deliveries are still missing.
+// Outstanding returns the number of acks and deliveries still expected.
 func (c *Checker) Outstanding() int64 { return c.outstanding }
 
 // Span returns the lowest and the highest seq that was received, or 0, 0 if there is
@@ -323,11 +323,10 @@ func (c *Checker) Span() (low, high uint64) { return c.low, c.high }
 // Counts returns the counts so far. Lost and Unknown are set by Finish.
 func (c *Checker) Counts() Counts { return c.counts }
 
-// Faults describes the first few faults.
+// Faults describes the first few violations.
 func (c *Checker) Faults() []string { return c.faults }
 
-// maxFaults is how many faults of a conversation are described. 3: that is enough to
-// understand a failure.
+// maxFaults limits the violations described per conversation. A few are enough to diagnose a failure.
 const maxFaults = 3
 
 func (c *Checker) fault(format string, args ...any) {
@@ -336,7 +335,7 @@ func (c *Checker) fault(format string, args ...any) {
 	}
 }
 
-// Finish counts what is still missing. Call it after the last message.
+// Finish counts outstanding messages as lost or unknown and returns the final totals. It is idempotent.
 func (c *Checker) Finish() Counts {
 	if c.finished {
 		return c.counts
@@ -364,7 +363,7 @@ func (c *Checker) Finish() Counts {
 // exists reports whether the server is known to have the message.
 func (m *pendingMessage) exists() bool { return m.acked || m.seq != 0 }
 
-// lost counts the messages that a member should have received.
+// lost counts the messages that a member should have received but did not.
 func (c *Checker) lost(to int, m *member) (lost uint64) {
 	check := func(from int, n uint64) {
 		if from == to && !c.hearOwn {

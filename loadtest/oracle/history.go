@@ -7,13 +7,13 @@ import "fmt"
 type HistoryCheck struct {
 	checker *Checker
 	seq     uint64
-	next    []uint64 // by sender
-	found   []bool   // whether anything of theirs was read
+	next    []uint64 // next expected message number, by sender
+	found   []bool   // whether any message was seen, by sender
 	whole   bool
 }
 
-// NewHistoryCheck returns a new one. whole says that the reading starts where the load started,
-// so that it must contain each sender's first message.
+// NewHistoryCheck starts a history check. If whole is set, the history must start with each sender's first
+// message.
 func (c *Checker) NewHistoryCheck(whole bool) *HistoryCheck {
 	return &HistoryCheck{checker: c, next: make([]uint64, len(c.senders)), found: make([]bool, len(c.senders)), whole: whole}
 }
@@ -24,11 +24,11 @@ func (c *HistoryCheck) Message(seq uint64, text []byte) error {
 	conversation, from, n, sealed := a.signer.Verify(text)
 	switch {
 	case seq <= c.seq:
-		return fmt.Errorf("conversation %d: its history has seq %d after seq %d", a.number, seq, c.seq)
+		return fmt.Errorf("conversation %d: history has seq %d after seq %d", a.number, seq, c.seq)
 	case !sealed || conversation != a.number || from >= len(a.senders) || n >= a.senders[from].sent:
-		return fmt.Errorf("conversation %d: its history has at seq %d a message that nobody sent: %.80q", a.number, seq, text)
+		return fmt.Errorf("conversation %d: history has a message at seq %d that was never sent: %.80q", a.number, seq, text)
 	case (c.found[from] || c.whole) && n != c.next[from]:
-		return fmt.Errorf("conversation %d: its history has message %d of sender %d where message %d belongs, at seq %d",
+		return fmt.Errorf("conversation %d: history has message %d of sender %d instead of message %d, at seq %d",
 			a.number, n, from, c.next[from], seq)
 	}
 	c.seq, c.next[from], c.found[from] = seq, n+1, true
@@ -41,11 +41,11 @@ func (c *HistoryCheck) Finish() error {
 	for from := range a.senders {
 		s := &a.senders[from]
 		if !c.found[from] && !c.whole {
-			continue // They have no messages in the part that was read.
+			continue // The sender has no messages in the checked range.
 		}
 		for n := c.next[from]; n < s.sent; n++ {
 			if f := a.flight(from, n); f == nil || f.exists() {
-				return fmt.Errorf("conversation %d: its history ends before message %d of sender %d, which was acknowledged", a.number, n, from)
+				return fmt.Errorf("conversation %d: history ends before message %d of sender %d, which was acknowledged", a.number, n, from)
 			}
 		}
 	}

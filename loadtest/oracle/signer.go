@@ -27,10 +27,9 @@ const (
 
 	headBytes = conversationDigits + senderDigits + counterDigits
 
-	// MinTextBytes is the smallest text that can be sealed.
+	// MinTextBytes is the smallest text that fits the header and the hash.
 	MinTextBytes = headBytes + hashDigits
-	// MaxSenders is the most senders in one conversation: four digits have to identify
-	// them.
+	// MaxSenders is the number of senders per conversation that the four-digit sender field can identify.
 	MaxSenders = 1 << (4 * senderDigits)
 )
 
@@ -46,8 +45,7 @@ func (s *Signer) Write(text []byte, conversation, sender int, n uint64) {
 	putHex(text[body:], maphash.Bytes(s.key, text[:body]))
 }
 
-// Verify returns the values that Write was given. ok is false if Write did not make the
-// text.
+// Verify returns the values that Write encoded in text. ok is false if the hash does not match.
 func (s *Signer) Verify(text []byte) (conversation, sender int, n uint64, ok bool) {
 	body := len(text) - hashDigits
 	if body < headBytes {
@@ -64,7 +62,7 @@ func (s *Signer) Verify(text []byte) (conversation, sender int, n uint64, ok boo
 	return conversation, sender, hex(text[conversationDigits+senderDigits:][:counterDigits]), true
 }
 
-// pairs contains the two hex digits of each byte, so that 16 digits take 8 steps.
+// pairs maps each byte to its two hex digits, which halves the iterations in putHex.
 var pairs = func() (p [256]uint16) {
 	const digits = "0123456789abcdef"
 	for i := range p {

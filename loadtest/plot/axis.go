@@ -9,27 +9,27 @@ import (
 	"kith/loadtest/result"
 )
 
-// An Axis is a range of values, some of which have labels.
+// An Axis is a value range with labeled ticks.
 type Axis struct {
 	From, To float64
-	Ticks    []Tick // in rising order
+	Ticks    []Tick // ascending
 
 	logarithmic bool
 	unit        result.Unit
 }
 
-// A Tick is a value with a label.
+// A Tick is a labeled position on an axis.
 type Tick struct {
 	At    float64
 	Label string
 }
 
-// maxTicks bounds the ticks of an axis, so that their labels fit on a phone.
+// maxTicks limits the ticks per axis, so that the labels fit on a phone screen.
 const maxTicks = 7
 
-// Time returns an axis of seconds.
+// Time returns a time axis for a range given in seconds.
 func Time(from, to float64) Axis {
-	const longest = 1e9 // Thirty years. With far more, a second would be lost in rounding.
+	const longest = 1e9 // About 30 years; avoids losing float precision.
 	a := Axis{From: min(max(from, 0), longest)}
 	a.To = max(min(to, longest), a.From+1)
 	step := 3600 * round((a.To-a.From)/3600/maxTicks)
@@ -50,7 +50,7 @@ func Time(from, to float64) Axis {
 	return a
 }
 
-// part returns where a value is, from 0 to 1.
+// part maps v to its position on the axis, from 0 to 1.
 func (a Axis) part(v float64) float64 {
 	if a.To <= a.From {
 		return 0
@@ -63,13 +63,15 @@ func (a Axis) part(v float64) float64 {
 }
 
 const (
-	// logarithmicAbove is the ratio of the highest value to the lowest from which the lowest would lie on a linear axis.
+	// logarithmicAbove is the max/min ratio above which small values are indistinguishable from zero on a
+	// linear scale.
 	logarithmicAbove = 100
-	// The values that an axis can show. Others lie on its ends.
+	// Values outside this range are clamped.
 	minValue, maxValue = 1e-3, 1e15
 )
 
-// valueAxis returns an axis with round ends that has all values. A linear one begins at zero, so that it does not exaggerate.
+// valueAxis returns an axis with round limits that covers all values. A linear axis starts at zero to
+// avoid exaggerating differences.
 func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 	least, most := maxValue, 0.0
 	for _, l := range lines {
@@ -104,7 +106,7 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 	return a
 }
 
-// label returns a round number without zeros at its end, with its unit if that is short.
+// label formats a tick value without trailing zeros. It omits the unit for counts, rates and cores.
 func label(v float64, unit string) string {
 	number := fmt.Sprintf("%.4g", v)
 	if v >= 1000 {
@@ -116,7 +118,7 @@ func label(v float64, unit string) string {
 	return number + " " + unit
 }
 
-// round returns the least of 1, 2, 5, 10, 20 and so on that is at least v.
+// round rounds v up to 1, 2 or 5 times a power of ten.
 func round(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{1, 2, 5} {

@@ -6,15 +6,15 @@ import (
 	"kith/loadtest/result"
 )
 
-// Bars compares some things in several respects. Each respect is a group of bars with a scale of its own, which begins at zero.
+// Bars is a horizontal bar chart with one group per metric. Each group has its own zero-based scale.
 type Bars struct {
 	Title  string
-	Note   string // a sentence below the title
+	Note   string // subtitle
 	Groups []Group
-	Footer string // a sentence at the end, such as the machine
+	Footer string // text below the chart, such as the test conditions
 }
 
-// A Group is the bars of one figure.
+// A Group holds the bars for one metric.
 type Group struct {
 	Title  string
 	Unit   result.Unit
@@ -26,12 +26,12 @@ type Group struct {
 type Bar struct {
 	Label     string
 	Note      string  // a few words beside the label, such as "no fsync"
-	Value     float64 // NaN: it was not measured
-	Low, High float64 // the spread; none is drawn if they are equal
-	Strong    bool    // it has Kith's colour, and the others are grey
+	Value     float64 // NaN if not measured
+	Low, High float64 // error bar; omitted if equal
+	Strong    bool    // highlight in Kith's color instead of gray
 }
 
-// The measures of bars, in pixels.
+// Bar chart dimensions in pixels.
 const (
 	minColumn = 360.0
 	columnGap = 44.0
@@ -40,7 +40,7 @@ const (
 	groupHead = 42.0
 )
 
-// SVG implements Plot. The groups stand side by side as far as the width allows.
+// SVG implements Plot. It arranges the groups in as many columns as fit.
 func (b Bars) SVG(width int) []byte {
 	c := &canvas{width: float64(width)}
 	y := c.heading(b.Title, b.Note)
@@ -59,7 +59,7 @@ func (b Bars) SVG(width int) []byte {
 	return c.svg(b.Title, bottom+margin)
 }
 
-// draw draws the group below y, and returns where it ends.
+// draw draws the group below y and returns its bottom edge.
 func (g Group) draw(c *canvas, x, y, width float64) float64 {
 	y = g.head(c, x, y, width)
 	most := math.SmallestNonzeroFloat64
@@ -100,8 +100,8 @@ func (b Bar) spreads() bool {
 	return finite(b.Value) && finite(b.Low) && finite(b.High) && b.High > b.Low
 }
 
-// label writes the bar's name and its value. Where the line is too short, it drops the numbers of the spread, which is drawn anyway,
-// and then the note.
+// label draws the bar's name and value. If space is short, it omits the numeric range first and then the
+// note.
 func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	weight := ""
 	if b.Strong {
@@ -123,7 +123,7 @@ func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	if 1.1*textWidth(b.Label+value)+textWidth(b.Note+spread) > width {
 		spread = ""
 	}
-	const gap = "\u00a0\u00a0" // A dx would move the value past the end, where there is no spread.
+	const gap = "\u00a0\u00a0" // With no range, a dx offset would push the value past the edge.
 	c.printf(`<text x="%.1f" y="%.1f"%s><tspan %s>%s</tspan><tspan %s%s font-size="13">%s</tspan></text>`+"\n",
 		x+width, y, right, faint.fill(), spread+gap, ink.fill(), bold, escape(value))
 }

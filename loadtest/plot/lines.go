@@ -9,32 +9,32 @@ import (
 	"kith/loadtest/result"
 )
 
-// Lines shows how some values of one unit change along an axis.
+// Lines is a line chart whose series share one unit.
 type Lines struct {
 	Title string
-	Note  string // a sentence below the title
+	Note  string // subtitle
 	Unit  result.Unit
 	Lines []Line
 	X     Axis
 	Bands []Band
-	Wide  bool // the scale is logarithmic if the values differ so much that the small ones would not be seen
+	Wide  bool // allow a logarithmic scale for widely spread values
 }
 
-// A Line is one of them.
+// A Line is one series of a line chart.
 type Line struct {
 	Label  string
-	Points [][2]float64 // x and y, in the order of x
-	Named  bool         // its values are written at the ticks of the axis
+	Points [][2]float64 // (x, y), sorted by x
+	Named  bool         // label the values at the x ticks
 }
 
-// A Band is a stretch of the axis with a name, such as the warm-up.
+// A Band is a labeled range of the x axis, such as the warm-up.
 type Band struct {
 	Label    string
 	From, To float64
 	Shaded   bool
 }
 
-// A frame is the rectangle in which lines are drawn, with its scales.
+// A frame is the plot area and its axes.
 type frame struct {
 	left, right, top, bottom float64
 	x, y                     Axis
@@ -57,7 +57,7 @@ func (l Lines) SVG(width int) []byte {
 		b.draw(c, f)
 	}
 	f.grid(c)
-	for i, line := range slices.Backward(l.Lines) { // The first lies on top.
+	for i, line := range slices.Backward(l.Lines) { // Draw the first line on top.
 		line.draw(c, f, inks[i%len(inks)], len(l.Lines) == 1 || i == 0 && line.Named)
 	}
 	for i, line := range l.Lines {
@@ -68,8 +68,8 @@ func (l Lines) SVG(width int) []byte {
 	return c.svg(l.Title, f.bottom+lineHeight+margin)
 }
 
-// drawable returns the lines without points that are not finite, and with at most two points for each pixel or so: the lowest and the
-// highest, so that no stall is smoothed away.
+// drawable removes non-finite points and downsamples the lines to about one point per pixel. It keeps each
+// bucket's minimum and maximum, so that spikes stay visible.
 func drawable(lines []Line, width int) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {
@@ -89,7 +89,7 @@ func drawable(lines []Line, width int) []Line {
 	return lines
 }
 
-// legend names the lines below y, and returns where it ends.
+// legend draws the legend below y and returns its bottom edge.
 func (l Lines) legend(c *canvas, y float64) float64 {
 	const mark, gap = 18, 14
 	x := c.width
@@ -118,7 +118,7 @@ func (b Band) draw(c *canvas, f frame) {
 	}
 }
 
-// grid draws the ticks of both axes. It leaves out labels that would touch.
+// grid draws the ticks of both axes, skipping labels that would overlap.
 func (f frame) grid(c *canvas) {
 	for i, t := range f.y.Ticks {
 		k := rule
@@ -175,7 +175,7 @@ func (f frame) hides(above, below Line) bool {
 	return covered > len(below.Points)*9/10
 }
 
-// name writes the values at the ticks, above the line and to its left, where a rising line is not.
+// name labels the line's values at the x ticks. Labels go above and to the left, clear of a rising line.
 func (l Line) name(c *canvas, f frame, k colour) {
 	free := f.left
 	for _, t := range f.x.Ticks {

@@ -1,6 +1,6 @@
 // Package plot draws line and bar charts as standalone SVG images, for pages, READMEs and slides.
 //
-// Light colours are set as attributes, which every viewer supports, and a style sheet overrides
+// Light colors are set as attributes, which every viewer supports, and a style sheet overrides
 // them in dark mode. Each image has its own background, because a README can be dark on a light
 // system. Browser chart libraries are unsuitable because they need a script.
 package plot
@@ -14,12 +14,13 @@ import (
 	"unicode/utf8"
 )
 
-// A Plot can be drawn at a width in pixels, from about 320 on. Its letters have the same size at each.
+// A Plot renders as SVG at any width of about 320 pixels or more. The font size does not depend on the
+// width.
 type Plot interface {
 	SVG(width int) []byte
 }
 
-// A colour has a class in the style sheet, and its values.
+// A colour is a CSS class with its light and dark values.
 type colour struct{ class, light, dark string }
 
 var (
@@ -30,14 +31,14 @@ var (
 	faint = colour{"faint", "#616e6a", "#8d9a96"}
 	muted = colour{"muted", "#a9b5b1", "#56635f"}
 
-	// inks are those of lines, in their order. The first is Kith's.
+	// inks is the palette for lines. The first entry is Kith's brand color.
 	inks = []colour{
 		{"teal", "#0b7268", "#4fc3b3"}, {"amber", "#c27400", "#e9b458"}, {"violet", "#7452c7", "#b3a0f2"},
 		{"rose", "#c2386b", "#f28bb0"}, {"blue", "#2272c3", "#7ab8f5"}, {"olive", "#6b7a16", "#bccb63"},
 	}
 )
 
-// The measures of all plots, in pixels.
+// Common dimensions in pixels.
 const (
 	margin     = 20.0
 	titleSize  = 15.0
@@ -45,7 +46,7 @@ const (
 	lineHeight = 18.0
 )
 
-// A canvas is the inside of an image that is being drawn.
+// A canvas accumulates the body of an SVG image.
 type canvas struct {
 	bytes.Buffer
 	width float64
@@ -53,15 +54,15 @@ type canvas struct {
 
 func (c *canvas) printf(format string, args ...any) { fmt.Fprintf(c, format, args...) }
 
-// fill returns the attributes of a shape or a text in this colour.
+// fill returns the SVG attributes that fill a shape or text with k.
 func (k colour) fill() string { return fmt.Sprintf(`class="f-%s" fill="%s"`, k.class, k.light) }
 
-// stroke returns those of a line.
+// stroke returns the SVG attributes that stroke a line with k.
 func (k colour) stroke() string {
 	return fmt.Sprintf(`class="s-%s" stroke="%s" fill="none"`, k.class, k.light)
 }
 
-// The attributes that a text may have besides its colour.
+// Optional text attributes.
 const (
 	centred = ` text-anchor="middle"`
 	right   = ` text-anchor="end"`
@@ -72,7 +73,7 @@ func (c *canvas) text(x, y float64, k colour, attributes, text string) {
 	c.printf(`<text x="%.1f" y="%.1f" %s%s>%s</text>`+"\n", x, y, k.fill(), attributes, escape(text))
 }
 
-// escape also drops the control characters, which no XML may have.
+// escape escapes text for XML and removes control characters, which XML forbids.
 func escape(text string) string {
 	return html.EscapeString(strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -82,7 +83,7 @@ func escape(text string) string {
 	}, text))
 }
 
-// heading draws a title and the sentence below it, and returns where they end.
+// heading draws a title and subtitle and returns their bottom edge.
 func (c *canvas) heading(title, note string) (y float64) {
 	y = margin - 6
 	for _, line := range wrap(title, (c.width-2*margin)*textSize/titleSize) {
@@ -92,7 +93,7 @@ func (c *canvas) heading(title, note string) (y float64) {
 	return c.paragraph(y+1, note)
 }
 
-// paragraph draws faint text below y, and returns where it ends.
+// paragraph draws wrapped secondary text below y and returns its bottom edge.
 func (c *canvas) paragraph(y float64, text string) float64 {
 	for _, line := range wrap(text, c.width-2*margin) {
 		y += lineHeight
@@ -101,10 +102,11 @@ func (c *canvas) paragraph(y float64, text string) float64 {
 	return y
 }
 
-// textWidth guesses the width of a text. Only the reader knows the font, so this is for a wide one.
+// textWidth estimates the width of text in pixels. It assumes a wide font, because the viewer's font is
+// unknown.
 func textWidth(text string) float64 { return 0.56 * textSize * float64(utf8.RuneCountInString(text)) }
 
-// wrap breaks a text into lines.
+// wrap breaks text into lines that fit width.
 func wrap(text string, width float64) (lines []string) {
 	for word := range strings.FieldsSeq(text) {
 		if last := len(lines) - 1; last >= 0 && textWidth(lines[last]+" "+word) <= width {
@@ -116,7 +118,7 @@ func wrap(text string, width float64) (lines []string) {
 	return lines
 }
 
-// svg returns the whole SVG.
+// svg wraps the canvas in a complete SVG document.
 func (c *canvas) svg(title string, height float64) []byte {
 	var out canvas
 	out.printf(`<svg xmlns="http://www.w3.org/2000/svg" class="plot" width="%.0f" height="%.0f" viewBox="0 0 %.0[1]f %.0[2]f" role="img" aria-label="%s" `,

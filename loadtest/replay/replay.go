@@ -19,9 +19,9 @@ import (
 	"kith/loadtest/irc"
 )
 
-// A Config describes a town.
+// A Config configures a replay.
 type Config struct {
-	// URL is the server's address: see client.Config.
+	// URL is the server's URL, as in client.Config.
 	URL string
 	// Token issues a connect token for a user.
 	Token func(user string) (string, error)
@@ -35,23 +35,22 @@ type Config struct {
 	Visitors []string
 	// Seed makes the random reactions repeatable.
 	Seed uint64
-	// Say receives a sentence about what happens in the town. Optional.
+	// Say, if set, receives status messages.
 	Say func(sentence string)
 }
 
 const (
-	// callTimeout bounds one call.
 	callTimeout = 30 * time.Second
-	// maxConnected limits the connections of one group. The person who has been silent for the
-	// longest time is disconnected, but stays a member.
+	// maxConnected limits the connections per group. The least recently active user is disconnected, but
+	// remains a member.
 	maxConnected = 80
-	// dialAgain is how long a street waits after a connection error.
+	// dialAgain is the pause after a connection error.
 	dialAgain = time.Second
 	// mayor is the user who creates the groups.
 	mayor = "town"
 )
 
-// Run replays the logs until all of them have ended or ctx ends, which is not an error.
+// Run replays the logs concurrently until they end or ctx is canceled. Cancellation is not an error.
 func Run(ctx context.Context, cfg Config) error {
 	if cfg.Say == nil {
 		cfg.Say = func(string) {}
@@ -79,12 +78,12 @@ type dayReplay struct {
 
 	connected map[string]*person // by nick
 	members   map[string]bool    // by nick
-	order     []string           // connected people; the one who has been silent longest comes first
+	order     []string           // connected nicks, least recently active first
 	last      uint64             // seq of the last message
 	began     time.Time
 	minute    int // minute of the day of the first line; -1 before it
 	passed    int // minutes since the first line
-	lines     int // in the current minute so far
+	lines     int // lines replayed in the current minute
 }
 
 // A person is a connected user.
@@ -113,7 +112,7 @@ func (r *dayReplay) run(ctx context.Context, log string) error {
 		return r.replayLine(ctx, l)
 	})
 	if err == nil {
-		r.Say(name + ": the log has ended")
+		r.Say(name + ": replay finished")
 	}
 	return errors.Join(err, file.Close())
 }
@@ -145,8 +144,8 @@ func (r *dayReplay) createGroup(ctx context.Context, name string) error {
 	return nil
 }
 
-// wait waits until it is time for a line. The log has only minutes, so the lines of one
-// minute are spread over it.
+// wait sleeps until l is due. Log timestamps have one-minute resolution, so lines are spread out within
+// each minute.
 func (r *dayReplay) wait(ctx context.Context, l irc.Line) error {
 	if l.Minute < 0 {
 		return ctx.Err()
@@ -169,11 +168,10 @@ func (r *dayReplay) wait(ctx context.Context, l irc.Line) error {
 	}
 }
 
-// lineEvery is the distance between the lines of one minute. A busy minute has ten
-// lines.
+// lineEvery is the interval between lines with the same timestamp. A busy minute has about ten lines.
 const lineEvery = 6 * time.Second
 
-// replayLine replays one line. An error of one person does not stop the replay.
+// replayLine replays one line. Errors are reported to Say and do not stop the replay.
 func (r *dayReplay) replayLine(ctx context.Context, l irc.Line) error {
 	var err error
 	switch l.Kind {
@@ -193,7 +191,7 @@ func (r *dayReplay) replayLine(ctx context.Context, l irc.Line) error {
 		return nil
 	}
 	r.Say(fmt.Sprintf("%s: %v", l.Nick, err))
-	r.drop(l.Nick) // They connect again for their next line.
+	r.drop(l.Nick) // The user reconnects for their next line.
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -202,8 +200,7 @@ func (r *dayReplay) replayLine(ctx context.Context, l irc.Line) error {
 	}
 }
 
-// send sends a line as a message, sometimes after a typing signal. Then somebody else
-// reads it.
+// send sends a line as a message, sometimes after a typing indicator, and has another user read it.
 func (r *dayReplay) send(ctx context.Context, l irc.Line) error {
 	speaker, err := r.enter(ctx, l.Nick)
 	if err != nil {
@@ -241,10 +238,9 @@ func addressed(text string) (nick string, ok bool) {
 	return nick, ok && nick != "" && plain
 }
 
-// reactions are the emoji that people react with.
 var reactions = [...]string{"👍", "😂", "❤️", "🎉", "😮", "🙏"}
 
-// takeIn makes another person read the last message and sometimes react to it.
+// takeIn has a random user read the last message and occasionally react to it.
 func (r *dayReplay) takeIn(ctx context.Context, author string) error {
 	nick := r.order[r.rng.IntN(len(r.order))]
 	reader := r.connected[nick]

@@ -12,7 +12,7 @@ import (
 	"kith/loadtest/irc"
 )
 
-// enter connects a person if necessary. On their first visit they join the group.
+// enter connects a user if necessary, and adds them to the group if they are not a member.
 func (r *dayReplay) enter(ctx context.Context, nick string) (*person, error) {
 	if p := r.connected[nick]; p != nil {
 		r.markActive(nick)
@@ -43,10 +43,10 @@ func (r *dayReplay) enter(ctx context.Context, nick string) (*person, error) {
 	return p, nil
 }
 
-// leave removes a person from the group.
+// leave removes a user from the group and disconnects them.
 func (r *dayReplay) leave(ctx context.Context, nick string) error {
 	if !r.members[nick] {
-		return nil // They left before they said anything.
+		return nil // The user never joined.
 	}
 	p, err := r.enter(ctx, nick)
 	if err != nil {
@@ -57,13 +57,13 @@ func (r *dayReplay) leave(ctx context.Context, nick string) error {
 	return call(ctx, p.Client, "Groups.Leave", &pb.LeaveRequest{ConversationId: r.group}, &pb.LeaveResponse{})
 }
 
-// markActive moves a person to the end of the order, so that they are disconnected last.
+// markActive marks a user as the most recently active.
 func (r *dayReplay) markActive(nick string) {
 	i := slices.Index(r.order, nick)
 	r.order = append(slices.Delete(r.order, i, i+1), nick)
 }
 
-// drop disconnects a person.
+// drop disconnects a user without leaving the group.
 func (r *dayReplay) drop(nick string) {
 	p := r.connected[nick]
 	if p == nil {
@@ -75,14 +75,12 @@ func (r *dayReplay) drop(nick string) {
 	r.order = slices.Delete(r.order, i, i+1)
 }
 
-// disconnectAll disconnects everybody.
 func (r *dayReplay) disconnectAll() {
 	for _, p := range r.connected {
 		p.Close()
 	}
 }
 
-// dial connects a user.
 func (r *dayReplay) dial(ctx context.Context, user string) (*client.Client, error) {
 	token, err := r.Token(user)
 	if err != nil {

@@ -9,31 +9,32 @@ import (
 	"unicode/utf8"
 )
 
-// NoisePercent is the largest change that is neither better nor worse. Two runs of the same program on a quiet machine differ by about as much.
+// NoisePercent is the largest change that is treated as noise. Identical runs on an idle machine differ by
+// about this much.
 const NoisePercent = 5
 
-// A Diff compares the run B with the run A.
+// A Diff compares run B against the baseline run A.
 type Diff struct {
 	A, B         *Result
 	NameA, NameB string
-	Changes      []Change     // of all figures that either has
-	Settings     []Difference // only those that differ
-	Environment  []Difference // the same
+	Changes      []Change     // one per metric in either run
+	Settings     []Difference // settings that differ
+	Environment  []Difference // environment values that differ
 	Warnings     []string
 }
 
-// A Change is one figure in two runs. One of them may lack it.
+// A Change pairs a metric's values from two runs. A or B is nil if that run lacks the metric.
 type Change struct {
 	A, B *Figure
 }
 
-// A Difference is a setting with two values.
+// A Difference is a setting whose value differs between two runs.
 type Difference struct{ Name, A, B string }
 
-// absent stands for what a run does not have.
+// absent is the placeholder for a missing value.
 const absent = "–"
 
-// Compare compares two runs. Their names are for people.
+// Compare compares two runs. nameA and nameB are their display names.
 func Compare(nameA string, a *Result, nameB string, b *Result) *Diff {
 	d := &Diff{A: a, B: b, NameA: nameA, NameB: nameB, Settings: differences(a.Settings, b.Settings), Environment: differences(a.Environment, b.Environment)}
 	for _, f := range a.Figures {
@@ -47,7 +48,7 @@ func Compare(nameA string, a *Result, nameB string, b *Result) *Diff {
 		}
 	}
 	if a.Load != b.Load {
-		d.Warnings = append(d.Warnings, fmt.Sprintf("A is the load %s and B is the load %s, so figures of the same name may mean different things.", a.Load, b.Load))
+		d.Warnings = append(d.Warnings, fmt.Sprintf("A and B are different workloads (%s and %s), so metrics with the same name may not be comparable.", a.Load, b.Load))
 	}
 	for i, r := range []*Result{a, b} {
 		if !r.Passed() {
@@ -83,7 +84,7 @@ func differences(a, b []Setting) (all []Difference) {
 	return slices.DeleteFunc(all, func(d Difference) bool { return d.A == d.B })
 }
 
-// Figure returns that of a run that has it.
+// Figure returns A, or B if A is nil.
 func (c Change) Figure() Figure {
 	if c.A != nil {
 		return *c.A
@@ -91,7 +92,7 @@ func (c Change) Figure() Figure {
 	return *c.B
 }
 
-// Texts returns both values for people.
+// Texts returns the formatted values of A and B.
 func (c Change) Texts() [2]string {
 	texts := [2]string{absent, absent}
 	for i, f := range []*Figure{c.A, c.B} {
@@ -102,7 +103,7 @@ func (c Change) Texts() [2]string {
 	return texts
 }
 
-// Size says by how much B differs from A. It is empty unless both have the figure.
+// Size formats the relative change from A to B. It returns "" if either is missing.
 func (c Change) Size() string {
 	if c.A == nil || c.B == nil {
 		return ""
@@ -121,13 +122,14 @@ func (c Change) Size() string {
 
 func (c Change) percent() float64 { return 100 * (c.B.Value - c.A.Value) / math.Abs(c.A.Value) }
 
-// The verdicts.
+// Values returned by Change.Verdict.
 const (
 	Better = "better"
 	Worse  = "worse"
 )
 
-// Verdict says whether B is Better or Worse. It is empty if the figure has no direction, or has changed no more than noise.
+// Verdict returns Better or Worse for B, or "" if the metric has no direction or the change is within
+// NoisePercent.
 func (c Change) Verdict() string {
 	switch {
 	case c.A == nil || c.B == nil || c.A.Better != Lower && c.A.Better != Higher:
@@ -140,21 +142,21 @@ func (c Change) Verdict() string {
 	return Worse
 }
 
-// Summary counts the verdicts in a sentence.
+// Summary returns a sentence with the number of improved and regressed metrics.
 func (d *Diff) Summary() string {
 	counts := map[string]int{}
 	for _, c := range d.Changes {
 		counts[c.Verdict()]++
 	}
-	return fmt.Sprintf("B is better in %d and worse in %d of %d figures. A change of up to %d %% counts as neither.",
+	return fmt.Sprintf("B is better in %d and worse in %d of %d metrics. Changes of up to %d%% are treated as noise.",
 		counts[Better], counts[Worse], len(d.Changes), NoisePercent)
 }
 
-// WriteTable writes the comparison for people.
+// WriteTable writes the comparison as a text table.
 func (d *Diff) WriteTable(out io.Writer, colour bool) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "A: %s (%s)\nB: %s (%s)\n\n", d.NameA, d.A.Load, d.NameB, d.B.Load)
-	lines := [][]string{{"figure", "A", "B", "change", ""}}
+	lines := [][]string{{"metric", "A", "B", "change", ""}}
 	for _, c := range d.Changes {
 		verdict := c.Verdict()
 		if verdict != "" {
@@ -172,7 +174,7 @@ func (d *Diff) WriteTable(out io.Writer, colour bool) error {
 	return writeWarnings(out, d.Warnings, colour)
 }
 
-// align writes the first column to the left, the numbers to the right, and the last one as it is. tabwriter has one direction for all.
+// align writes a table with left-aligned names and right-aligned numbers. tabwriter cannot mix alignments.
 func align(text *strings.Builder, lines [][]string) {
 	widths := make([]int, len(lines[0]))
 	for _, cells := range lines {

@@ -5,64 +5,64 @@ import (
 	"slices"
 )
 
-// A Figure is one number that a load has measured. Its name is unique in its result, and stays the same from version to version,
-// because people write it into objectives and scripts.
+// A Figure is one measured metric. Its name is unique within a result and stable across versions, because
+// SLOs and scripts refer to it.
 type Figure struct {
 	Name   string    `json:"name"`  // such as p99, lost or cpu_per_message
 	Value  float64   `json:"value"` // in Unit; always finite
 	Unit   Unit      `json:"unit,omitempty"`
 	Better Direction `json:"better,omitempty"`
 
-	Row      string  `json:"row"`                // the line of a table, which it shares with its neighbours
-	Label    string  `json:"label,omitempty"`    // what tells it from these
-	Goal     float64 `json:"goal,omitempty"`     // 0: it has none
-	Fault    bool    `json:"fault,omitempty"`    // it counts something that must never happen
-	Headline string  `json:"headline,omitempty"` // its title at the top of a page; empty for most
+	Row      string  `json:"row"`                // title of the table row, shared with related metrics
+	Label    string  `json:"label,omitempty"`    // label within the row
+	Goal     float64 `json:"goal,omitempty"`     // target value; 0 if none
+	Fault    bool    `json:"fault,omitempty"`    // counts errors, so it should be zero
+	Headline string  `json:"headline,omitempty"` // if set, the title of a tile in the HTML report
 }
 
-// A Direction says which of two values of a figure is the better one. It is empty if neither is.
+// A Direction indicates whether lower or higher values are better. It is empty for informational metrics.
 type Direction string
 
-// The directions.
+// Values of Direction.
 const (
 	Lower  Direction = "lower"
 	Higher Direction = "higher"
 )
 
-// Cost returns a figure of which less is better.
+// Cost returns a metric for which lower is better.
 func Cost(name, label string, value float64, unit Unit) Figure {
 	return Figure{Name: name, Label: label, Value: value, Unit: unit, Better: Lower}
 }
 
-// CPU returns a figure of CPU time.
+// CPU returns a CPU time metric in microseconds.
 func CPU(name, label string, micros float64) Figure { return Cost(name, label, micros, Microseconds) }
 
-// Ratio returns a figure that says how many times one cost is another.
+// Ratio returns the metric cost/other, for which lower is better.
 func Ratio(name, label string, cost, other float64) Figure {
 	return Cost(name, label, cost/other, Times)
 }
 
-// Gain returns a figure of which more is better.
+// Gain returns a metric for which higher is better.
 func Gain(name, label string, value float64, unit Unit) Figure {
 	return Figure{Name: name, Label: label, Value: value, Unit: unit, Better: Higher}
 }
 
-// Fact returns a figure that is neither good nor bad.
+// Fact returns an informational metric.
 func Fact(name, label string, value float64, unit Unit) Figure {
 	return Figure{Name: name, Label: label, Value: value, Unit: unit}
 }
 
-// Count returns a number of things that is neither good nor bad.
+// Count returns an informational count.
 func Count[N int | int64 | uint64](name, label string, n N) Figure {
 	return Fact(name, label, float64(n), Things)
 }
 
-// Faults returns a number of things that must never happen.
+// Faults returns an error count, which reports highlight if it is nonzero.
 func Faults(name string, n uint64) Figure {
 	return Figure{Name: name, Label: name, Value: float64(n), Better: Lower, Fault: true}
 }
 
-// Known returns a value that may not have been measured. Figures.Row leaves out a figure whose value was not.
+// Known returns *value, or NaN if value is nil. Figures.Row omits NaN metrics.
 func Known[N uint64 | float64](value *N) float64 {
 	if value == nil {
 		return math.NaN()
@@ -70,19 +70,19 @@ func Known[N uint64 | float64](value *N) float64 {
 	return float64(*value)
 }
 
-// WithGoal returns the figure with the value that it should reach.
+// WithGoal returns a copy of f with a target value.
 func (f Figure) WithGoal(goal float64) Figure {
 	f.Goal = goal
 	return f
 }
 
-// AsHeadline returns the figure with a title, under which a page shows it before all others.
+// AsHeadline returns a copy of f that the HTML report shows as a tile with the given title.
 func (f Figure) AsHeadline(title string) Figure {
 	f.Headline = title
 	return f
 }
 
-// Title says what the figure is, where it stands alone.
+// Title returns the row and label combined, for display outside a table.
 func (f Figure) Title() string {
 	if f.Label == "" {
 		return f.Row
@@ -93,10 +93,11 @@ func (f Figure) Title() string {
 // Text returns the value with its unit.
 func (f Figure) Text() string { return f.Unit.Format(f.Value) }
 
-// Figures are all figures of a run, in the order in which people read them.
+// Figures lists a run's metrics in display order.
 type Figures []Figure
 
-// Row adds figures that share a line. It leaves out those whose value is not finite: they were not measured, or divided by nothing.
+// Row appends metrics to a table row. It skips NaN and infinite values, which result from missing
+// measurements or division by zero.
 func (all *Figures) Row(row string, figures ...Figure) {
 	for _, f := range figures {
 		if f.Row = row; finite(f.Value) {
@@ -105,7 +106,7 @@ func (all *Figures) Row(row string, figures ...Figure) {
 	}
 }
 
-// Find returns the figure with a name.
+// Find looks up a metric by name.
 func (all Figures) Find(name string) (Figure, bool) {
 	if i := slices.IndexFunc(all, func(f Figure) bool { return f.Name == name }); i >= 0 {
 		return all[i], true
@@ -113,7 +114,7 @@ func (all Figures) Find(name string) (Figure, bool) {
 	return Figure{}, false
 }
 
-// Rows returns the figures line by line.
+// Rows groups the metrics by table row.
 func (all Figures) Rows() (rows []Figures) {
 	for _, f := range all {
 		i := slices.IndexFunc(rows, func(row Figures) bool { return row[0].Row == f.Row })

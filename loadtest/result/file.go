@@ -16,10 +16,11 @@ import (
 	"kith/loadtest/exit"
 )
 
-// maxFileBytes bounds a result file. 256 MiB: a day has about 25.
+// maxFileBytes limits the size of a result file. A 24-hour run produces about 25 MiB.
 const maxFileBytes = 256 << 20
 
-// Read reads the result of a run that did not fail. Its errors are whole sentences, with the exit code for result files.
+// Read reads a JSON result file. It rejects truncated or corrupt files, other format versions, and runs
+// without valid metrics. Errors carry the code exit.Result.
 func Read(file string) (*Result, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -36,42 +37,45 @@ func Read(file string) (*Result, error) {
 	return r, nil
 }
 
-// parse returns errors that go on from the name of the file. It reads the version first, because another one may have other types.
+// parse decodes a result, checking the format version first because field types may differ between
+// versions. Its errors are phrased to follow the file name.
 func parse(text []byte) (*Result, error) {
 	var head struct {
 		Format     json.RawMessage
 		Parameters json.RawMessage
 	}
 	if len(text) > maxFileBytes {
-		return nil, fmt.Errorf("is no result of kith load: it has more than %s", Bytes.Format(maxFileBytes))
+		return nil, fmt.Errorf("is not a kith load result: it is larger than %s", Bytes.Format(maxFileBytes))
 	}
 	switch err := json.NewDecoder(bytes.NewReader(text)).Decode(&head); {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, fmt.Errorf("is cut off after %d bytes: run its load again", len(text))
+		return nil, fmt.Errorf("is truncated after %d bytes; rerun the test", len(text))
 	case err == nil && head.Format == nil && head.Parameters != nil:
-		return nil, fmt.Errorf("is from a kith whose results had no format yet, and this one reads format %d: run its load again", Format)
+		return nil, fmt.Errorf("has no format version, but this version of Kith requires format %d; rerun the test", Format)
 	case err != nil || head.Format == nil:
-		return nil, errors.New("is no result of kith load: make one with --json")
+		return nil, errors.New("is not a kith load result; create one with --json")
 	case string(head.Format) != strconv.Itoa(Format):
-		return nil, fmt.Errorf("has format %.20s, and this kith reads format %d: use the kith that wrote it, or run its load again", head.Format, Format)
+		return nil, fmt.Errorf("has format %.20s, but this version of Kith requires format %d; use the version that wrote it or rerun the test", head.Format, Format)
 	}
 	r := &Result{}
 	if err := json.Unmarshal(withoutControls(text), r); err != nil {
-		return nil, fmt.Errorf("is damaged: %w", err)
+		return nil, fmt.Errorf("is corrupt: %w", err)
 	}
 	if r.Failed != "" {
-		return nil, fmt.Errorf("is from a run that failed, so it has no figures: %s", r.Failed)
+		return nil, fmt.Errorf("is from a failed run and has no metrics: %s", r.Failed)
 	}
 	if err := r.check(); err != nil {
-		return nil, fmt.Errorf("is damaged: %w", err)
+		return nil, fmt.Errorf("is corrupt: %w", err)
 	}
 	return r, nil
 }
 
-// controls finds the control characters that JSON can have in a string, and escaped backslashes, so that these are skipped.
+// controls matches control characters in JSON strings. It also matches escaped backslashes, so that they
+// are not mistaken for the start of an escape.
 var controls = regexp.MustCompile(`\\\\|\\u00[0189][0-9a-fA-F]|\\[bfnrt]|[\x{7f}-\x{9f}]`)
 
-// withoutControls replaces them by spaces. People send results to each other, and a terminal would obey them.
+// withoutControls replaces control characters with spaces, so that a shared result file cannot inject
+// terminal escape sequences.
 func withoutControls(text []byte) []byte {
 	return controls.ReplaceAllFunc(text, func(found []byte) []byte {
 		if string(found) == `\\` {
@@ -82,48 +86,50 @@ func withoutControls(text []byte) []byte {
 }
 
 const (
-	// mostOfAList bounds the figures, series and settings in a file, which are compared each with each. The largest load has 60.
+	// mostOfAList limits the metrics, series and settings in a file, because comparing them takes
+	// quadratic time. The largest workload has 60.
 	mostOfAList = 1000
-	// mostLatencies bounds its histograms, each of which takes 190 KB.
+	// mostLatencies limits the histograms in a file. Each takes 190 KB of memory.
 	mostLatencies = 50
 )
 
 func (r *Result) check() error {
 	if len(r.Figures) == 0 {
-		return errors.New("it has no figures")
+		return errors.New("it has no metrics")
 	}
 	if max(len(r.Figures), len(r.Series), len(r.Settings), len(r.Environment)) > mostOfAList {
-		return fmt.Errorf("it has a list of more than %d", mostOfAList)
+		return fmt.Errorf("a list has more than %d entries", mostOfAList)
 	}
 	seen := map[string]bool{}
 	for _, f := range r.Figures {
 		if f.Name == "" || seen[f.Name] {
-			return fmt.Errorf("the name %q does not tell its figure from the others", f.Name)
+			return fmt.Errorf("metric name %q is empty or duplicated", f.Name)
 		}
 		seen[f.Name] = true
 	}
 	return nil
 }
 
-// Latencies are those of a run.
+// Latencies lists a run's latency histograms.
 type Latencies []Latency
 
-// UnmarshalJSON implements json.Unmarshaler. It counts them before it allocates their histograms.
+// UnmarshalJSON implements json.Unmarshaler. It checks the list's length before allocating any histograms.
 func (all *Latencies) UnmarshalJSON(text []byte) error {
 	var each []struct{}
 	if err := json.Unmarshal(text, &each); err != nil || len(each) > mostLatencies {
-		return fmt.Errorf("its latencies are no list of at most %d", mostLatencies)
+		return fmt.Errorf("latencies must be a list of at most %d histograms", mostLatencies)
 	}
 	return json.Unmarshal(text, (*[]Latency)(all))
 }
 
-// A string of JSON has no line breaks, so these find none.
+// These patterns cannot match inside a JSON string, which never contains a raw newline.
 var (
 	pair         = regexp.MustCompile(`\[\n *([-+.e\d]+),\n *([-+.e\d]+)\n *\]`)
 	betweenPairs = regexp.MustCompile(`\],\n *\[`)
 )
 
-// WriteJSON writes something that has the keys of a Result. It is indented, but the points of a series or a histogram share a line.
+// WriteJSON writes v, a Result or a superset of it, as indented JSON. The points of each series or
+// histogram stay on one line.
 func WriteJSON(out io.Writer, v any) error {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -134,7 +140,7 @@ func WriteJSON(out io.Writer, v any) error {
 	return err
 }
 
-// WriteCSV writes the whole result with one value in each line, which spreadsheets, R and pandas can filter and pivot.
+// WriteCSV writes the result in long format, one value per row, for spreadsheets, R and pandas.
 func (r *Result) WriteCSV(out io.Writer) error {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	lines := [][]string{{"kind", "name", "second", "value", "unit", "better"}}
@@ -174,7 +180,7 @@ func (r *Result) WriteCSV(out io.Writer) error {
 	return csv.NewWriter(out).WriteAll(lines)
 }
 
-// escapeFormula returns a text that no spreadsheet takes for a formula.
+// escapeFormula prevents CSV injection by quoting text that a spreadsheet would interpret as a formula.
 func escapeFormula(text string) string {
 	if begin := strings.TrimLeftFunc(text, unicode.IsSpace); begin != "" && strings.ContainsAny(begin[:1], "=+-@") {
 		return "'" + text

@@ -8,20 +8,20 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// A Latency is all times that one kind of thing has taken during the measurement.
+// A Latency is the latency distribution of one operation during the measurement.
 type Latency struct {
-	Prefix    string    `json:"prefix"` // of the names of its figures, such as "ack_" for ack_p99; empty for the load's main one
-	Row       string    `json:"row"`    // such as "delivered after"
+	Prefix    string    `json:"prefix"` // metric name prefix, such as "ack_"; empty for the main latency
+	Row       string    `json:"row"`    // such as "delivery latency"
 	Histogram Histogram `json:"histogram"`
 }
 
-// percentiles are those that become figures.
+// percentiles lists the percentiles that are reported as metrics.
 var percentiles = []struct {
 	name string
 	of   float64
 }{{"p50", 50}, {"p90", 90}, {"p95", 95}, {"p99", 99}, {"p99.9", 99.9}, {"max", 100}}
 
-// Latency adds the percentiles of a latency, unless it has no times.
+// Latency adds l's percentiles as metrics, unless its histogram is empty.
 func (all *Figures) Latency(l Latency) {
 	if l.Histogram.Count() == 0 {
 		return
@@ -35,16 +35,16 @@ func (all *Figures) Latency(l Latency) {
 	}
 }
 
-// A Histogram has times in microseconds. The zero value has none.
+// A Histogram holds latencies in microseconds. The zero value is empty.
 //
-// In JSON it is a list of pairs: a time, and how often it was taken. So any program can add up those of several runs, which percentiles do
-// not allow. The library's own encoding is smaller, but it takes the sizes of what it allocates from the file.
+// Its JSON form is a list of [microseconds, count] pairs, so any tool can merge the histograms of several
+// runs. HdrHistogram's own encoding is smaller, but would let an untrusted file control allocation sizes.
 type Histogram struct{ *hdrhistogram.Histogram }
 
-// longestMicros is the longest time in a histogram that was read or merged: an hour.
+// longestMicros is the maximum value of a decoded or merged histogram: one hour.
 const longestMicros = 3_600_000_000
 
-// Count returns the number of times.
+// Count returns the number of samples.
 func (h Histogram) Count() int64 {
 	if h.Histogram == nil {
 		return 0
@@ -52,12 +52,12 @@ func (h Histogram) Count() int64 {
 	return h.TotalCount()
 }
 
-// Millis returns a percentile, from 0 to 100, in milliseconds. The histogram must have times.
+// Millis returns the given percentile (0 to 100) in milliseconds. The histogram must not be empty.
 func (h Histogram) Millis(percentile float64) float64 {
 	return float64(h.ValueAtQuantile(percentile)) / 1e3
 }
 
-// Plus returns a new histogram with the times of both.
+// Plus returns a new histogram that merges h and other.
 func (h Histogram) Plus(other Histogram) Histogram {
 	sum := hdrhistogram.New(1, longestMicros, 3)
 	for _, part := range []Histogram{h, other} {
@@ -81,19 +81,19 @@ func (h Histogram) MarshalJSON() ([]byte, error) {
 	return json.Marshal(pairs)
 }
 
-// mostOfOneTime bounds a count in a file, so that the sum of all cannot overflow.
+// mostOfOneTime limits a decoded bucket count, so that the total cannot overflow.
 const mostOfOneTime = 1 << 40
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (h *Histogram) UnmarshalJSON(text []byte) error {
 	var pairs [][2]int64
 	if err := json.Unmarshal(text, &pairs); err != nil {
-		return errors.New("a histogram is no list of pairs of whole numbers")
+		return errors.New("a histogram must be a list of integer pairs")
 	}
 	*h = Histogram{}.Plus(Histogram{})
 	for _, p := range pairs {
 		if p[0] < 0 || p[1] < 1 || p[1] > mostOfOneTime || h.RecordValues(p[0], p[1]) != nil {
-			return fmt.Errorf("a histogram has %d times of %d µs", p[1], p[0])
+			return fmt.Errorf("invalid histogram bucket: %d samples at %d µs", p[1], p[0])
 		}
 	}
 	return nil

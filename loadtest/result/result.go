@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Format is the version of the JSON of a result. It changes when a key gets another meaning or goes away, not when one is added.
+// Format is the version of the JSON result format. It changes when a key is removed or redefined, but not
+// when one is added.
 const Format = 1
 
 // A Result is one run of a load.
@@ -22,17 +23,17 @@ type Result struct {
 	Record
 }
 
-// A Record is all of a result besides its figures.
+// A Record holds the parts of a result other than its metrics: verdict, configuration and raw data.
 type Record struct {
-	Missed     string      `json:"missed,omitempty"` // why a run with valid figures has not passed
+	Missed     string      `json:"missed,omitempty"` // why a valid run did not pass
 	Objectives []Objective `json:"objectives,omitempty"`
 
-	Failed   string   `json:"failed,omitempty"`   // why the run has no valid figures; empty if it has
-	Checked  []string `json:"checked,omitempty"`  // sentences: what the load has proved
-	Warnings []string `json:"warnings,omitempty"` // sentences: why the figures may mislead
+	Failed   string   `json:"failed,omitempty"`   // why the run is invalid; empty for a valid run
+	Checked  []string `json:"checked,omitempty"`  // what the run verified
+	Warnings []string `json:"warnings,omitempty"` // why the metrics may be misleading
 
 	Began       time.Time `json:"began,omitzero"`
-	Settings    []Setting `json:"settings,omitempty"`    // what was asked for
+	Settings    []Setting `json:"settings,omitempty"`    // test parameters
 	Environment []Setting `json:"environment,omitempty"` // versions, the machine and its limits
 
 	Phases    []Phase   `json:"phases,omitempty"`
@@ -75,29 +76,31 @@ func verdictOf(passed bool) string {
 	return "FAILED"
 }
 
-// A Setting is something that was so during a run, in words for people. Its name is unique in its list.
+// A Setting is a parameter or environment property, formatted for display. Its name is unique within its
+// list.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// A Phase is a part of a run, in seconds from when it began.
+// A Phase is a named interval, in seconds since the start of the run.
 type Phase struct {
 	Name string  `json:"name"`
 	From float64 `json:"from"`
 	To   float64 `json:"to"`
 }
 
-// Measuring is the name of the phase that the figures are about. In a load without one they are about all phases.
+// Measuring is the name of the phase that the metrics cover. If a run has no such phase, they cover the
+// whole run.
 const Measuring = "measuring"
 
-// A Series is the values of one thing during a run, usually one for each second. A second in which it was not known has none.
+// A Series is a time series, usually with one point per second. Failed samples are omitted.
 type Series struct {
 	Name   string       `json:"name"` // unique in its result
 	Unit   Unit         `json:"unit,omitempty"`
-	Plot   string       `json:"plot"`   // the title of a plot, which it shares with others of its unit
-	Label  string       `json:"label"`  // what tells it from these
-	Points [][2]float64 `json:"points"` // seconds from when the run began, and the value for the time since the point before
+	Plot   string       `json:"plot"`   // chart title, shared by the series in one chart
+	Label  string       `json:"label"`  // label in the chart's legend
+	Points [][2]float64 `json:"points"` // [seconds since the start, value for the preceding interval]
 }
 
 // Add adds a point, unless its value is not finite.
@@ -107,5 +110,5 @@ func (s *Series) Add(second, value float64) {
 	}
 }
 
-// rounded drops the digits that only make a file longer.
+// rounded rounds v to three decimals to keep result files small.
 func rounded(v float64) float64 { return math.Round(v*1e3) / 1e3 }

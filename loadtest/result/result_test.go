@@ -72,17 +72,17 @@ func TestRead_ExplainsInvalidFile(t *testing.T) {
 	good := saved(t, run(Count("sent", "", 1)))
 	with := func(more string) string { return strings.Replace(good, `"load"`, more+`, "load"`, 1) }
 	for text, want := range map[string]string{
-		"":                               "cut off",
-		good[:len(good)/2]:               "cut off",
-		good + good:                      "is damaged",
-		"<!doctype html>":                "no result",
-		`{"name": "x"}`:                  "no result",
-		`{"sent": 1, "parameters": {}}`:  "no format yet",
+		"":                               "is truncated",
+		good[:len(good)/2]:               "is truncated",
+		good + good:                      "is corrupt",
+		"<!doctype html>":                "not a kith load result",
+		`{"name": "x"}`:                  "not a kith load result",
+		`{"sent": 1, "parameters": {}}`:  "no format version",
 		`{"format": 2, "figures": true}`: "has format 2",
-		`{"format": 1}`:                  "no figures",
-		with(`"failed": "it died"`):      "failed, so it has no figures: it died",
+		`{"format": 1}`:                  "no metrics",
+		with(`"failed": "it died"`):      "failed run and has no metrics: it died",
 
-		with(`"latencies": [{"histogram": [[-1, 5]]}]`):                    "a histogram",
+		with(`"latencies": [{"histogram": [[-1, 5]]}]`):                    "invalid histogram bucket",
 		with(`"latencies": [{}` + strings.Repeat(",{}", 100) + `]`):        "at most 50",
 		saved(t, run(Count("sent", "", 1), Count("sent", "once more", 2))): `"sent"`,
 	} {
@@ -133,7 +133,7 @@ func TestDiff_ListsDifferentSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := strings.Join(strings.Fields(text.String()), " ")
-	for _, want := range []string{"old 1 – new – 2", "differ: users: 4 → 8 rate: – → 5 The", "GOGC: 50 → –", "B is the load group", "B: It was busy."} {
+	for _, want := range []string{"old 1 – new – 2", "differ: users: 4 → 8 rate: – → 5 The", "GOGC: 50 → –", "different workloads (direct and group)", "B: It was busy."} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the diff is\n%s\nwant %q in it", &text, want)
 		}

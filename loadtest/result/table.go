@@ -34,7 +34,7 @@ func (r *Result) WriteTable(out io.Writer, colour bool) error {
 	return writeWarnings(out, r.Warnings, colour)
 }
 
-// settingsWidth is the length of a line of settings, so that the table fits into 120 columns.
+// settingsWidth is the width at which settings wrap, so that the table fits in 120 columns.
 const settingsWidth = 90
 
 func writeSettings(t io.Writer, row string, settings []Setting) {
@@ -59,10 +59,10 @@ func writeWarnings(out io.Writer, warnings []string, colour bool) error {
 	return nil
 }
 
-// The colours of a terminal.
+// ANSI color codes.
 const red, green, yellow = 31, 32, 33
 
-// paint returns a text in a colour of the terminal, if colours are wanted.
+// paint wraps text in an ANSI color if wanted is true.
 func paint(text string, colour int, wanted bool) string {
 	if !wanted {
 		return text
@@ -70,7 +70,7 @@ func paint(text string, colour int, wanted bool) string {
 	return fmt.Sprintf("\033[%dm%s\033[0m", colour, text)
 }
 
-// cell returns the figure as a part of its row.
+// cell formats f's label, value and goal for a table row.
 func (f Figure) cell(colour bool) string {
 	text := strings.TrimSpace(f.Label + " " + paint(f.Text(), red, colour && f.Fault && f.Value > 0))
 	if f.Goal != 0 {

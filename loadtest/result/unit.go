@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// A Unit is that of a figure or a series. Files have values in this unit; people may see a larger one, such as MiB.
+// A Unit is the unit of a metric or series. Files store values in this unit, while reports may scale them,
+// for example to MiB.
 type Unit string
 
-// The units.
+// Supported units. Things is a plain count.
 const (
 	Things         Unit = ""
 	Microseconds   Unit = "µs"
@@ -18,12 +19,12 @@ const (
 	Bytes          Unit = "B"
 	PerSecond      Unit = "/s"
 	BytesPerSecond Unit = "B/s"
-	Cores          Unit = "cores" // seconds of CPU a second
+	Cores          Unit = "cores" // CPU seconds per second
 	Percent        Unit = "%"
 	Times          Unit = "×" // a ratio
 )
 
-// Format returns a value for people.
+// Format formats value with its unit, such as "1.50 MiB".
 func (u Unit) Format(value float64) string {
 	number, unit := u.Split(value)
 	if unit == "" || u == PerSecond || u == Times {
@@ -32,13 +33,13 @@ func (u Unit) Format(value float64) string {
 	return number + " " + unit
 }
 
-// Split returns the number and the unit of Format apart.
+// Split is like Format, but returns the number and the unit separately.
 func (u Unit) Split(value float64) (number, unit string) {
 	factor, unit := u.Scale(value)
 	return Number(value / factor), unit
 }
 
-// Scale returns the unit in which people read a value best, and how many of u make one of it.
+// Scale returns the most readable unit for value, and the factor to divide value by.
 func (u Unit) Scale(value float64) (factor float64, unit string) {
 	factor, unit = 1, string(u)
 	if u == Bytes || u == BytesPerSecond {
@@ -51,7 +52,8 @@ func (u Unit) Scale(value float64) (factor float64, unit string) {
 	return factor, unit
 }
 
-// Number returns a value with three significant digits, or all that are before the point, in groups of three.
+// Number formats value with thousands separators and three significant digits. It never drops digits
+// before the decimal point.
 func Number(value float64) string {
 	decimals := 0
 	if size := math.Abs(value); size != math.Trunc(size) {

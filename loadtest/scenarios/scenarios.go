@@ -22,19 +22,19 @@ import (
 //go:embed *.toml
 var builtIn embed.FS
 
-// maxBytes bounds a file. The longest one that is built in has 2 KB.
+// maxBytes limits the size of a scenario file. The largest built-in scenario is 2 KB.
 const maxBytes = 64 << 10
 
-// A Scenario is a load with its parameters, and what must hold.
+// A Scenario is a workload with its parameters and SLO.
 type Scenario struct {
-	Name   string // of a built-in one, or the path of its file
+	Name   string // built-in name or file path
 	Text   []byte
 	Load   string            // the command, such as "direct"
-	About  string            // a sentence; may be empty
-	Values map[string]string // by the name of a flag, as on a command line
+	About  string            // optional one-sentence description
+	Values map[string]string // flag values by flag name
 }
 
-// Names returns those of the built-in scenarios, in the order of the alphabet.
+// Names returns the names of the built-in scenarios in alphabetical order.
 func Names() (names []string) {
 	files, _ := fs.Glob(builtIn, "*.toml") // The pattern is valid.
 	for _, file := range files {
@@ -43,7 +43,8 @@ func Names() (names []string) {
 	return names
 }
 
-// Read returns the built-in scenario with a name, or else that in a file. Its errors have the code exit.Usage.
+// Read returns the built-in scenario called name or, if there is none, reads name as a file. Errors carry
+// the code exit.Usage.
 func Read(name string) (*Scenario, error) {
 	text, err := builtIn.ReadFile(name + ".toml")
 	if err != nil {
@@ -69,7 +70,7 @@ func readFile(name string) (text []byte, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if text, err = io.ReadAll(io.LimitReader(f, maxBytes+1)); len(text) > maxBytes {
-		return nil, fmt.Errorf("it has more than %d bytes", maxBytes)
+		return nil, fmt.Errorf("file is larger than %d bytes", maxBytes)
 	}
 	return text, err
 }
@@ -88,14 +89,14 @@ func (s *Scenario) parse() error {
 		case string, int64, float64, bool:
 			s.Values[key] = fmt.Sprint(value)
 		default:
-			return fmt.Errorf("%s must be a number, a text in quotes, true or false; a scenario has no tables or lists", key)
+			return fmt.Errorf("%s must be a number, string or boolean; tables and lists are not supported", key)
 		}
 	}
 	s.Load, s.About = s.Values["load"], s.Values["about"]
 	delete(s.Values, "load")
 	delete(s.Values, "about")
 	if s.Load == "" {
-		return errors.New(`it does not say which load it is, as in load = "direct"`)
+		return errors.New(`the key load is required, as in load = "direct"`)
 	}
 	return nil
 }

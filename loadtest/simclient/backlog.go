@@ -1,19 +1,20 @@
 package simclient
 
-// This file has the open loop: a user sends when a message is due, and not when an earlier one is through.
+// This file implements open-loop sending: messages are sent on a schedule, without waiting for earlier
+// ones to complete.
 
-// Due adds a message that should have been written at a time, from which its latency counts. Conversation.Send sends it,
-// unless the user is not connected or has Rules.InFlight messages without an acknowledgement: then it waits.
+// Due queues a message whose latency is measured from at, its scheduled time. Conversation.Send sends it
+// once the user is connected and has fewer than Config.InFlight unacknowledged messages.
 func (u *User) Due(at int64) {
 	u.due = append(u.due, at)
 	u.AddSlots(0)
 }
 
-// Backlog returns the number of messages that are due and not sent.
+// Backlog returns the number of queued, unsent messages.
 func (u *User) Backlog() int { return len(u.due) }
 
-// GiveUp drops the messages that are due and not sent, and returns their number. Each counts as acknowledged and delivered
-// now, because it would have taken at least so long.
+// GiveUp drops the backlog and returns its size. It records each message's wait so far as a lower bound on
+// its latency.
 func (u *User) GiveUp() (unsent int) {
 	r := u.conversation.config
 	now := r.Now()
@@ -27,8 +28,8 @@ func (u *User) GiveUp() (unsent int) {
 	return unsent
 }
 
-// appendDue appends the frames of the messages that are due and may be sent. It does not wait for deliveries, so that users
-// can write to those who are away.
+// appendDue appends the frames of as many queued messages as the in-flight limit allows. The limit counts
+// acks, not deliveries, so offline recipients do not block the sender.
 func (u *User) appendDue(out []byte) ([]byte, error) {
 	c, n := u.conversation, 0
 	for ; n < len(u.due) && u.Ready() && u.unacked < c.config.InFlight && c.Checker.GrowWindow(u.member); n++ {
@@ -40,7 +41,7 @@ func (u *User) appendDue(out []byte) ([]byte, error) {
 		u.unacked++
 	}
 	if n == len(u.due) {
-		u.due = u.due[:0] // Without a backlog, nothing is allocated.
+		u.due = u.due[:0] // Reuse the slice.
 	} else {
 		u.due = u.due[n:]
 	}

@@ -27,7 +27,7 @@ type Centrifuge struct {
 const upgrade = "GET /connection/websocket HTTP/1.1\r\nHost: load\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
 	"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: centrifuge-%s\r\n\r\n"
 
-// switching is the beginning of the response.
+// switching is the prefix of the upgrade response.
 const switching = "HTTP/1.1 "
 
 // Hello implements Codec.
@@ -111,8 +111,8 @@ func (c Centrifuge) frame(cmd *protocol.Command) ([]byte, error) {
 }
 
 const (
-	// requestDigits is the length of the message number at the end of a request id. 12:
-	// the rest of the id identifies the run.
+	// requestDigits is the number of trailing digits in a request ID that hold the message number. The
+	// rest identifies the run.
 	requestDigits = 12
 	requestMiddle = "-7e1b-7cc3-98a1-"
 )
@@ -144,7 +144,7 @@ func (c Centrifuge) Message(run string, conversation uint64, textBytes int) (*Me
 	return m, nil
 }
 
-// part returns the part of a frame that equals what, or nil.
+// part returns the first subslice of frame that equals what, or nil.
 func part(frame, what []byte) []byte {
 	at := bytes.Index(frame, what)
 	if at < 0 {
@@ -198,12 +198,13 @@ func greeting(b []byte, h Handler) (n int, err error) {
 	}
 	if !bytes.HasPrefix(b[len(switching):], []byte("101 ")) {
 		line, _, _ := bytes.Cut(b, []byte("\r\n"))
-		return 0, fmt.Errorf("the server did not accept the WebSocket: %s; %w", line, ErrTryAgain)
+		return 0, fmt.Errorf("the server rejected the WebSocket upgrade: %s; %w", line, ErrTryAgain)
 	}
 	return end + len("\r\n\r\n"), h.Greeted()
 }
 
-// ServerFrame splits the first frame off b. The server does not fragment messages.
+// ServerFrame parses the first WebSocket frame in b. size is 0 if the frame is incomplete. Fragmented
+// messages are not supported.
 func ServerFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
 	const opBits, len16, len64 = 0x0F, 126, 127
 	if len(b) < 2 {

@@ -14,17 +14,18 @@ import (
 
 // A Codec encodes and decodes one protocol.
 type Codec interface {
-	// Hello returns what a user writes before any command. The server's answer calls
-	// Handler.Greeted. If Hello returns nil, there is no answer.
+	// Hello returns the handshake, or nil if the protocol has none. The server's response triggers
+	// Handler.Greeted.
 	Hello(p *User) []byte
-	// Connect, Call and Subscribe return the frames of commands. A position, unless it is nil, asks for all after it.
+	// Connect, Call and Subscribe encode commands. A non-nil position requests recovery from that
+	// position.
 	Connect(id uint32, token string, from ...*Position) ([]byte, error)
 	Call(id uint32, method string, req entity.Message) ([]byte, error)
 	Subscribe(id uint32, channel string, from *Position) ([]byte, error)
-	// Pong returns the answer to a ping.
+	// Pong returns the reply to a ping.
 	Pong() []byte
-	// Message returns the frame of a message with a text of textBytes bytes. run is a
-	// string of eight characters that is unique for each run.
+	// Message returns a reusable message frame with textBytes bytes of text. run is a unique
+	// eight-character run ID.
 	Message(run string, conversation uint64, textBytes int) (*Message, error)
 	// Decode decodes the data of a reply.
 	Decode(data []byte, resp entity.Message) error
@@ -41,9 +42,10 @@ type Handler interface {
 	Pinged()
 	Replied(id uint32, data []byte) error
 	Refused(id, code uint32, sentence []byte) error
-	// Channel returns the only channel that it subscribes to.
+	// Channel returns the only channel that the handler subscribes to explicitly.
 	Channel() string
-	// Subscribed is called when the server says where a channel begins. result is nil if that answers no command.
+	// Subscribed is called with the starting position of a subscription. result is nil if the server
+	// initiated it.
 	Subscribed(at Position, result *protocol.SubscribeResult) error
 	// Acked is called for the reply to a message.
 	Acked(id uint32, seq uint64) error
@@ -52,22 +54,21 @@ type Handler interface {
 	Received(channel []byte, seq uint64, text []byte) error
 }
 
-// FirstID is the command id of the first message. From here on all ids have the same
-// length in both protocols, so that a new frame is made by changing the digits of the
-// last one. The commands of a script have lower ids.
+// FirstID is the command ID of the first message. IDs from here on encode to the same length in each
+// protocol, so frames can be patched in place. Script commands use lower IDs.
 const FirstID = 100_000_000
 
-// A Message is a reusable frame for many messages.
+// A Message is a pre-encoded frame that is patched in place for each send.
 type Message struct {
-	Text []byte // the part of the frame with the text; the caller may change it
+	Text []byte // the text within frame; the caller may overwrite it
 
 	frame   []byte
-	id      []byte // the part with the id of the command
+	id      []byte // the command ID within frame
 	request []byte // the digits at the end of the request id
 	put     func(b []byte, id uint64)
-	peer    PeerProtocol // if it is set, it makes each frame anew
+	peer    PeerProtocol // if set, encodes each frame from scratch
 
-	others, membership uint64 // The conversations of one connection take turns with the ids.
+	others, membership uint64 // interleave the command IDs of conversations that share a connection
 }
 
 // Numbered returns the frame of the nth message. It is valid until the next call.

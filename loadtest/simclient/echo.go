@@ -12,7 +12,7 @@ import (
 // Echo is the codec of the echo server.
 type Echo struct{}
 
-var errNoCommands = errors.New("an echo server takes no commands")
+var errNoCommands = errors.New("the echo server does not support commands")
 
 // Hello implements Codec.
 func (Echo) Hello(p *User) []byte {

@@ -9,19 +9,20 @@ import (
 	"kith/actors/entity"
 )
 
-// This file has users who do more than write in one conversation: they have several on one connection, call other methods, and go away.
+// This file supports users who have several conversations on one connection, call other methods, and go
+// offline.
 
-// firstCallID is the command id of the first call that is neither in a script nor a message.
+// firstCallID is the first command ID used by Call. It lies between the IDs of scripts and messages.
 const firstCallID = 1_000_000
 
-// A call is one that has no reply yet.
+// A call is a request that is waiting for its reply.
 type call struct {
 	due   int64
 	times *hdrhistogram.Histogram
 }
 
-// AddMembership lets the user's connection serve a member of another conversation, which needs no script and no link. Call it before the
-// first message.
+// AddMembership makes membership, the same user in another conversation, share u's connection. membership
+// needs no Script or Link. Call it before the first message.
 func (u *User) AddMembership(membership *User) {
 	if u.memberships == nil {
 		u.memberships = []*User{u}
@@ -29,7 +30,7 @@ func (u *User) AddMembership(membership *User) {
 	u.memberships, membership.host = append(u.memberships, membership), u
 }
 
-// Memberships returns the user in each of their conversations, beginning with themselves.
+// Memberships returns one User per conversation on u's connection, starting with u.
 func (u *User) Memberships() []*User {
 	if u.memberships == nil {
 		return []*User{u}
@@ -37,7 +38,7 @@ func (u *User) Memberships() []*User {
 	return u.memberships
 }
 
-// Host returns the user whose connection this one uses.
+// Host returns the User that owns u's connection, which may be u itself.
 func (u *User) Host() *User {
 	if u.host != nil {
 		return u.host
@@ -45,7 +46,7 @@ func (u *User) Host() *User {
 	return u
 }
 
-// membershipOf returns the user in the conversation with a channel, or nil.
+// membershipOf returns u's membership for channel, or nil.
 func (u *User) membershipOf(channel []byte) *User {
 	if string(channel) == u.conversation.channel {
 		return u
@@ -58,7 +59,7 @@ func (u *User) membershipOf(channel []byte) *User {
 	return nil
 }
 
-// Send is Conversation.Send for all of the user's conversations.
+// Send calls Conversation.Send for each of the user's conversations.
 func (u *User) Send() error {
 	if u.memberships == nil {
 		return u.conversation.Send()
@@ -71,10 +72,10 @@ func (u *User) Send() error {
 	return nil
 }
 
-// Seq returns that of the last event which the user has of their conversation.
+// Seq returns the user's position in the conversation's log.
 func (u *User) Seq() uint64 { return max(u.seq, u.Host().first[u.conversation.channel].Seq) }
 
-// Positions returns how far the user has received each channel, as an SDK sends it when it connects again.
+// Positions returns the user's position in every channel, as an SDK would send them on reconnect.
 func (u *User) Positions() (all []*Position) {
 	for _, at := range u.first {
 		if membership := u.membershipOf([]byte(at.Channel)); membership != nil {
@@ -85,7 +86,7 @@ func (u *User) Positions() (all []*Position) {
 	return all
 }
 
-// Call calls a method on the connection of a user who is ready. The time from due until the reply goes into a histogram.
+// Call sends a request and records the time from due to its reply in times. The user must be Ready.
 func (u *User) Call(method string, req entity.Message, due int64, times *hdrhistogram.Histogram) error {
 	id := firstCallID + u.called%(FirstID-firstCallID)
 	frame, err := u.Codec().Call(id, method, req)
@@ -102,18 +103,19 @@ func (u *User) Call(method string, req entity.Message, due int64, times *hdrhist
 	return nil
 }
 
-// Busy reports whether the user waits for the answer to a command, or has a message to send.
+// Busy reports whether the user has pending requests or unsent messages.
 func (u *User) Busy() bool {
 	return !u.Ready() || len(u.calls) > 0 || slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.unacked > 0 || len(s.due) > 0 })
 }
 
-// Leave is Disconnected for somebody who wants to go. What is written until they are back has no latency for them, but it must arrive.
+// Leave is like Disconnected, but for an intentional disconnect. Messages sent while the user is offline
+// must still arrive, but are excluded from delivery latency.
 func (u *User) Leave() {
 	u.Disconnected()
 	u.away = true
 }
 
-// resume goes on in all conversations when the script is done.
+// resume resends the unacknowledged messages of all conversations once the script has finished.
 func (u *User) resume() {
 	for _, membership := range u.Memberships() {
 		if u.away {
@@ -125,7 +127,8 @@ func (u *User) resume() {
 	u.away = false
 }
 
-// CaughtUp reports whether the user is ready, and has all that anybody had when they came back.
+// CaughtUp reports whether the user is ready and has recovered every message that was delivered to other
+// members before the reconnect.
 func (u *User) CaughtUp() bool {
 	return u.Ready() && !slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.Seq() < s.missed })
 }

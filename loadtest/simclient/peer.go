@@ -3,9 +3,9 @@ package simclient
 // PeerProtocol is the client side of one connection to a server other than Kith. The
 // implementations are in bench/peers.
 type PeerProtocol interface {
-	// Hello returns what the client writes first. It is called again if the server has dropped the login.
+	// Hello returns the client's handshake. It is called again for each login retry.
 	Hello() []byte
-	// AppendMessage appends the frame of the user's nth message. They are numbered from 0.
+	// AppendMessage appends the frame of the user's nth message, counting from 0.
 	AppendMessage(dst []byte, n uint64, text []byte) []byte
 	// Read reads the first frame of b. n is 0 if b does not hold a whole frame.
 	Read(b []byte, e PeerHandler) (n int, err error)
@@ -14,9 +14,9 @@ type PeerProtocol interface {
 // PeerHandler receives the frames that a PeerProtocol has parsed. It does not retain the byte
 // slices.
 type PeerHandler interface {
-	// Send writes to the server, in one write with all else that is said during this read.
+	// Send queues b for the server. All output from one read is sent in a single write.
 	Send(b []byte)
-	// Ready is called once, when the user is signed in and will receive their conversation.
+	// Ready is called once, when the user is signed in and subscribed.
 	Ready() error
 	// Acked is called when the server has accepted the user's nth message.
 	Acked(n uint64) error
@@ -24,9 +24,9 @@ type PeerHandler interface {
 	Received(text []byte) error
 }
 
-// UseProtocol makes the user use a foreign protocol instead of the codec and the script. hearOwn says whether the senders of their
-// conversation receive their own messages. Few servers number the messages of a conversation without gaps, so the oracle then
-// demands only the order of each sender.
+// UseProtocol replaces the user's codec and script with a third-party protocol. hearOwn specifies whether
+// senders receive their own messages. Few servers assign gapless sequence numbers, so the oracle then
+// checks only per-sender order.
 func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {
 	u.Script, u.peer = nil, &peerAdapter{protocol: f, user: u}
 	u.conversation.channel = ""
@@ -35,12 +35,13 @@ func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {
 
 // peerAdapter implements Codec and PeerHandler for a PeerProtocol.
 type peerAdapter struct {
-	Echo     // It takes no commands either.
+	Echo     // provides stubs for the command methods
 	protocol PeerProtocol
 	user     *User
 }
 
-// anySeq stands for the seq of a message that has none. The oracle takes 0 for a message that the server may not have.
+// anySeq is the placeholder seq for servers without sequence numbers. It is nonzero because the oracle
+// treats 0 as unconfirmed.
 const anySeq = 1
 
 func (a *peerAdapter) Hello(*User) []byte { return a.protocol.Hello() }

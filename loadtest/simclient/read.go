@@ -30,7 +30,7 @@ const (
 	messageSent = 0x10
 )
 
-var errCut = errors.New("a message of the server is incomplete")
+var errCut = errors.New("truncated message from the server")
 
 // A field is a field of a protobuf message.
 type field struct {
@@ -39,7 +39,7 @@ type field struct {
 	value  []byte
 }
 
-// next splits the first field off a message.
+// next parses the first field of the protobuf message b.
 func next(b []byte) (f field, rest []byte, err error) {
 	number, kind, size := protowire.ConsumeTag(b)
 	if size < 0 {
@@ -206,8 +206,7 @@ func readPublication(channel, b []byte, h Handler) error {
 	return h.Received(channel, seq, orEmpty(text))
 }
 
-// orEmpty returns a text that is not nil: nil stands for an event that is not a
-// message.
+// orEmpty converts nil to an empty slice, because a nil text denotes an event that is not a message.
 func orEmpty(text []byte) []byte {
 	if text == nil {
 		return []byte{}
@@ -215,8 +214,8 @@ func orEmpty(text []byte) []byte {
 	return text
 }
 
-// readJSON reads a message of replies, one per line. It relies on the order in which
-// the server writes the members; the tests of package wire check that order.
+// readJSON reads newline-delimited replies. It relies on the server's JSON key order, which the tests of
+// package wire enforce.
 func readJSON(b []byte, h Handler) error {
 	for len(b) > 0 {
 		line, rest, _ := bytes.Cut(b, []byte{'\n'})
@@ -244,9 +243,6 @@ func readLine(b []byte, h Handler) error {
 		return readWholeLine(b, h)
 	}
 	id, rest := uint32(digits(rest)), bytes.TrimLeft(rest, "0123456789")
-	if refusal, ok := bytes.CutPrefix(rest, []byte(`,"error":{"code":`)); ok {
-		return h.Refused(id, uint32(digits(refusal)), refusal)
-	}
 	if !bytes.HasPrefix(rest, []byte(`,"rpc":`)) {
 		return readWholeLine(b, h)
 	}
@@ -267,7 +263,8 @@ func readWholeLine(b []byte, h Handler) error {
 	return readRare(r, h)
 }
 
-// readLinePublication reads a publication in JSON, from its event on.
+// readLinePublication reads a JSON publication. event is the rest of the line, starting at the data
+// field's value.
 func readLinePublication(channel, event []byte, h Handler) error {
 	at := bytes.LastIndex(event, []byte(`,"offset":`))
 	if at < 0 {
@@ -278,11 +275,11 @@ func readLinePublication(channel, event []byte, h Handler) error {
 		return h.Received(channel, seq, nil)
 	}
 	_, text, _ := bytes.Cut(event, []byte(`"text":{"text":"`))
-	text, _, _ = bytes.Cut(text, []byte{'"'}) // A sealed text contains nothing that has to be escaped.
+	text, _, _ = bytes.Cut(text, []byte{'"'}) // The oracle's texts contain no escapes.
 	return h.Received(channel, seq, orEmpty(text))
 }
 
-// digits reads the number at the beginning of b.
+// digits parses the leading decimal digits of b.
 func digits(b []byte) (n uint64) {
 	for _, c := range b {
 		if c < '0' || c > '9' {

@@ -8,21 +8,22 @@ import (
 	"github.com/centrifugal/protocol"
 
 	"kith/actors/entity"
+	"kith/gateway/wire"
 )
 
-// This file has what a user needs to go on at another node: where they are in their conversation's log, and which of their
-// messages have no answer.
+// This file implements reconnection: tracking positions for recovery and resending unacknowledged
+// messages.
 
-// ErrTryAgain is in the errors after which a client connects again.
-var ErrTryAgain = errors.New("a client would try again")
+// ErrTryAgain marks errors after which a real client would reconnect.
+var ErrTryAgain = errors.New("the error is retryable")
 
-// A Position says how far somebody has received a channel.
+// A Position identifies the last event that a client received on a channel.
 type Position struct {
 	Channel, Epoch string
 	Seq            uint64
 }
 
-// Position returns how far the user has received their conversation, or nil if they have never had it.
+// Position returns the user's position in the conversation, or nil if the user has never been subscribed.
 func (u *User) Position() *Position {
 	at, known := u.Host().first[u.conversation.channel]
 	if !known {
@@ -32,10 +33,11 @@ func (u *User) Position() *Position {
 	return &at
 }
 
-// Recovered reports whether the user has got their conversation back since they lost their connection.
+// Recovered reports whether the server has recovered the user's subscription since the last disconnect.
 func (u *User) Recovered() bool { return u.recovered }
 
-// Disconnected makes the user wait for the next Begin. After their script they repeat the messages that have no answer.
+// Disconnected resets the connection state. After the next Begin, the user reruns the script and resends
+// unacknowledged messages.
 func (u *User) Disconnected() {
 	u.Script = slices.DeleteFunc(u.Script, func(s Step) bool { return s.Once })
 	u.greeted, u.answered, u.out = false, 0, u.out[:0]
@@ -44,7 +46,7 @@ func (u *User) Disconnected() {
 	}
 }
 
-// resendUnacked appends the messages that are not acknowledged to the output, in order and with their request ids.
+// resendUnacked queues the unacknowledged messages again, in order and with their original request IDs.
 func (u *User) resendUnacked() {
 	if u.AddSlots(0); u.message == nil {
 		return
@@ -58,7 +60,7 @@ func (u *User) resendUnacked() {
 func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
 	membership := u.membershipOf([]byte(at.Channel))
 	if membership != nil && result.GetWasRecovering() && !result.Recovered {
-		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", membership.Position(), at)
+		return fmt.Errorf("cannot recover from %+v: the server is at %+v", membership.Position(), at)
 	}
 	if _, known := u.first[at.Channel]; !known {
 		if u.first == nil {
@@ -72,7 +74,7 @@ func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
 	return nil
 }
 
-// request returns the request for everything after a position, which may be nil.
+// request returns a subscribe request that recovers from at, or a plain one if at is nil.
 func (at *Position) request(channel string) *protocol.SubscribeRequest {
 	if at == nil {
 		return &protocol.SubscribeRequest{Channel: channel}
@@ -80,8 +82,12 @@ func (at *Position) request(channel string) *protocol.SubscribeRequest {
 	return &protocol.SubscribeRequest{Channel: channel, Recover: true, Epoch: at.Epoch, Offset: at.Seq}
 }
 
-// readRare reads a reply that is about the connection or a subscription. These are few, so the library decodes them.
+// readRare handles errors and connection and subscription replies, which are rare enough to decode
+// with the protocol library.
 func readRare(r *protocol.Reply, h Handler) error {
+	if r.Error != nil {
+		return h.Refused(r.Id, r.Error.Code, []byte(r.Error.Message))
+	}
 	if end := r.GetPush().GetDisconnect(); end != nil {
 		return ended(end.Code, end.Reason)
 	}
@@ -103,8 +109,8 @@ func readRare(r *protocol.Reply, h Handler) error {
 	return h.Replied(r.Id, nil)
 }
 
-// ended returns the error for a connection that the server has ended. Centrifuge's SDKs give up after the codes from 3500 to
-// 3999 and from 4500 to 4999.
+// ended returns the error for a server-side disconnect. As in the Centrifuge SDKs, it is retryable unless
+// code is in 3500–3999 or 4500–4999.
 func ended(code uint32, reason string) error {
 	err := fmt.Errorf("the server closed the connection: %s (code %d)", reason, code)
 	if code >= 3500 && code < 5000 && code%1000 >= 500 {
@@ -113,11 +119,11 @@ func ended(code uint32, reason string) error {
 	return fmt.Errorf("%w; %w", err, ErrTryAgain)
 }
 
-// ErrRefused is in the errors for commands that the server has refused.
-var ErrRefused = errors.New("was refused")
+// ErrRefused marks errors for commands that the server rejected.
+var ErrRefused = errors.New("was rejected")
 
 func refused(id, code uint32, sentence []byte) error {
-	err := fmt.Errorf("command %d %w: %s", id, ErrRefused, sentence)
+	err := fmt.Errorf("command %d %w: %s", id, ErrRefused, wire.ParseErrorMessage(string(sentence)).Detail)
 	if c, known := entity.CodeOfWire(code); known && c.Temporary() {
 		return fmt.Errorf("%w; %w", err, ErrTryAgain)
 	}

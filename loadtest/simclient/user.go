@@ -10,17 +10,17 @@ import (
 	"kith/loadtest/oracle"
 )
 
-// Times is the latency of messages in microseconds, measured from before a message is
-// written, or in an open loop from when it was due, until its acknowledgement (Acked) or until a member receives it (Delivered).
+// Times holds ack and delivery latencies in microseconds. They are measured from just before the write or,
+// in an open loop, from the scheduled send time.
 type Times struct {
 	Acked, Delivered *hdrhistogram.Histogram
-	Lately           *hdrhistogram.Histogram // like Delivered, but only its reader resets it; nil in what Take returns
+	Lately           *hdrhistogram.Histogram // delivery latency since the last sample; ignored by Take
 }
 
 // NewTimes returns empty histograms.
 func NewTimes() *Times { return &Times{NewHistogram(), NewHistogram(), NewHistogram()} }
 
-// NewHistogram returns one for latencies from 1 µs to a minute, with a precision of 0.1 %.
+// NewHistogram returns a histogram for latencies from 1 µs to 1 minute, with 0.1% precision.
 func NewHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
 // Take returns a copy of the histograms and resets them.
@@ -31,7 +31,7 @@ func (t *Times) Take() *Times {
 	return u
 }
 
-// Record adds a latency in nanoseconds. More than a minute counts as a minute.
+// Record adds a latency, given in nanoseconds, to h. Values above the histogram's range are clamped.
 func Record(h *hdrhistogram.Histogram, nanos int64) {
 	if h.RecordValue(nanos/1000) != nil {
 		_ = h.RecordValue(h.HighestTrackableValue()) // The highest value always fits.
@@ -44,15 +44,15 @@ type Config struct {
 	Run       string // eight characters, unique for each run
 	TextBytes int
 	InFlight  int
-	Open      bool // messages come from User.Due, and none follows by itself
-	Senders   int  // the first users of each conversation send
+	Open      bool // open loop: only User.Due triggers messages
+	Senders   int  // number of sending members, starting at index 0
 	Signer    *oracle.Signer
 	Times     *Times // nil if latency is not measured
 
 	Now     func() int64     // in nanoseconds, from any starting point
 	May     func() bool      // called before each message; if false, the message waits
 	Through func()           // called for each message that is acknowledged and delivered to all
-	Acked   func(sent int64) // called for each acknowledgement, with when the message was first sent; may be nil
+	Acked   func(sent int64) // optional; called for each ack with the original send time
 }
 
 // A Conversation is a group of users who receive each other's messages.
@@ -61,19 +61,19 @@ type Conversation struct {
 	Users   []*User
 
 	config  *Config
-	number  int    // in this run
-	id      uint64 // at the server; 0 if not known yet
+	number  int    // index within the run
+	id      uint64 // server-assigned ID; 0 until known
 	channel string
 	free    []*User // users with free slots
 	spare   []*User
 	out     []byte
 }
 
-// NewConversation returns the nth conversation of a run, with users of these names.
+// NewConversation returns the nth conversation of a run, with one user per name.
 func NewConversation(r *Config, n int, names []string) *Conversation {
 	c, places := &Conversation{config: r, number: n}, r.InFlight
 	if r.Open {
-		places = 1 // The account makes room as it is needed.
+		places = 1 // The checker grows its window on demand.
 	}
 	c.Checker = oracle.NewChecker(r.Signer, oracle.Config{
 		Number: n, Members: len(names), Senders: r.Senders, InFlight: places, HearOwn: r.Codec.Echoes(),
@@ -90,7 +90,7 @@ func NewConversation(r *Config, n int, names []string) *Conversation {
 	return c
 }
 
-// SetID sets the conversation's id at the server.
+// SetID sets the server-assigned conversation ID.
 func (c *Conversation) SetID(id uint64) {
 	c.id, c.channel = id, ChannelOf(id)
 }
@@ -98,7 +98,7 @@ func (c *Conversation) SetID(id uint64) {
 // ChannelOf returns the channel of a conversation.
 func ChannelOf(id uint64) string { return "c:" + strconv.FormatUint(id, 10) }
 
-// ID returns the conversation's id at the server.
+// ID returns the server-assigned conversation ID.
 func (c *Conversation) ID() uint64 { return c.id }
 
 // Channel returns the conversation's channel.
@@ -107,8 +107,7 @@ func (c *Conversation) Channel() string { return c.channel }
 // Senders returns the users who send.
 func (c *Conversation) Senders() []*User { return c.Users[:c.config.Senders] }
 
-// Send sends messages for all free slots. All messages of one user leave in one
-// write.
+// Send sends a message for every free slot, using one write per user.
 func (c *Conversation) Send() error {
 	free := c.free
 	c.free = c.spare[:0]
@@ -128,13 +127,14 @@ type Link interface {
 	Write(b []byte) error
 }
 
-// A Step is one command of a script, with an optional function for its reply. Without a frame it is left out.
+// A Step is one command of a setup script, with an optional reply handler. It is skipped if Frame returns
+// nil.
 type Step struct {
 	Frame func(p *User, id uint32) ([]byte, error)
 	Reply func(p *User, data []byte) error
-	// Fine is the code of an error that counts as success. 0 stands for none.
+	// Fine, if nonzero, is an error code to treat as success.
 	Fine uint32
-	// Once leaves it out when the user connects again.
+	// Once skips the step on reconnects.
 	Once bool
 }
 
@@ -148,27 +148,27 @@ type User struct {
 	conversation *Conversation
 	member       int
 	greeted      bool
-	answered     int // commands of the script that were answered
+	answered     int // completed script steps
 	message      *Message
-	peer         *peerAdapter // nil: they use the codec of the rules
-	slots        int          // free ones
+	peer         *peerAdapter // overrides Config.Codec if set
+	slots        int          // free in-flight slots
 	waiting      bool         // in Conversation.free
 	out          []byte       // output for the server
 	now          int64
-	due          []int64 // of an open loop: when each message that is not sent yet was due
-	unacked      int     // of an open loop
+	due          []int64 // open loop: scheduled times of unsent messages
+	unacked      int     // open loop: messages waiting for an ack
 
-	first     map[string]Position // where each channel began
-	seq       uint64              // of the conversation's last event
+	first     map[string]Position // starting position by channel
+	seq       uint64              // last seq received in the conversation
 	recovered bool
 
-	// These are for memberships.go.
-	host        *User           // whose connection they use; nil if they have their own
-	memberships []*User         // all who use theirs, and they first; nil if nobody else does
-	calls       map[uint32]call // by the id of the command
+	// See memberships.go.
+	host        *User           // owner of the shared connection; nil if this User owns it
+	memberships []*User         // Users on this connection, owner first; nil if not shared
+	calls       map[uint32]call // by command ID
 	called      uint32
-	away        bool   // they have left, and are not ready again
-	since       int64  // when they last came back
+	away        bool   // offline or reconnecting after Leave
+	since       int64  // time of the last reconnect
 	missed      uint64 // the conversation's last seq at that time
 }
 
@@ -186,8 +186,7 @@ func (u *User) Conversation() *Conversation { return u.conversation }
 // Channel implements Handler.
 func (u *User) Channel() string { return u.conversation.channel }
 
-// Member returns the user's number in the conversation. Those below the number of
-// senders send.
+// Member returns the user's index in the conversation. Indexes below Config.Senders are senders.
 func (u *User) Member() int { return u.member }
 
 // Ready reports whether the user's script is done.
@@ -196,7 +195,7 @@ func (u *User) Ready() bool {
 	return u.greeted && u.answered == len(u.Script)
 }
 
-// Begin starts the connection. Call Take afterwards for the output.
+// Begin starts the handshake on a new connection. Call TakeOutput for the bytes to send.
 func (u *User) Begin() error {
 	u.out = append(u.out, u.Codec().Hello(u)...)
 	if len(u.out) > 0 {
@@ -225,7 +224,7 @@ func (u *User) step() error {
 	return nil
 }
 
-// AddSlots adds slots for messages. Conversation.Send uses them.
+// AddSlots grants the user more in-flight slots and queues the user for the next Conversation.Send.
 func (u *User) AddSlots(slots int) {
 	u.slots += slots
 	if !u.waiting {
@@ -261,8 +260,8 @@ func (u *User) fillSlots() error {
 	return nil
 }
 
-// Next returns the frame of the user's next message. It is valid until the next call.
-// The conversation's account must have a free place for the message.
+// Next returns the frame of the user's next message, which is valid until the next call. Checker.CanSend
+// must be true for the user.
 func (u *User) Next(now int64) ([]byte, error) {
 	c := u.conversation
 	if u.message == nil {
@@ -278,8 +277,7 @@ func (u *User) Next(now int64) ([]byte, error) {
 	return u.message.Numbered(n), nil
 }
 
-// Read processes what the server has written to the user. It returns how many bytes
-// of b were complete frames.
+// Read processes the complete server frames in b and returns the number of bytes consumed.
 func (u *User) Read(b []byte) (read int, err error) {
 	u.now = u.conversation.config.Now()
 	for read < len(b) {

@@ -1,14 +1,16 @@
 package slo
 
 const (
-	// precision is how near a search comes to the highest rate: within a twentieth. Two runs at one rate differ by more.
+	// The search stops within 1/precision of the highest rate, which is below run-to-run noise.
 	precision = 20
-	// tries is how often a rate has to miss before a search believes it. One hiccup of the machine would halve the result.
+	// tries is the number of failed runs needed to reject a rate. With only one, a brief stall could halve
+	// the result.
 	tries = 2
 )
 
-// Highest finds the highest rate from 1 to most at which something holds. It raises or lowers the first rate until the answer
-// changes, and then halves the gap. held is 0 if no rate holds, and missed is 0 if even most does. An error ends the search.
+// Highest finds the highest rate in [1, most] for which holds returns true. It searches exponentially from
+// first and then bisects. It returns the highest passing rate and the lowest failing rate, each 0 if there
+// is none. An error from holds aborts the search.
 func Highest(first, most int, holds func(rate int) (bool, error)) (held, missed int, err error) {
 	for rate := first; ; {
 		ok := false
@@ -27,7 +29,7 @@ func Highest(first, most int, holds func(rate int) (bool, error)) (held, missed 
 			return held, missed, nil
 		case missed == 0:
 			rate = min(2*held, most)
-		case held == 0: // It goes down faster, because the objective may be one that no rate meets.
+		case held == 0: // Descend quickly, since no rate may meet the objective.
 			rate = max(1, missed/4)
 		default:
 			rate = (held + missed) / 2

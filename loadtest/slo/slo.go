@@ -14,26 +14,26 @@ import (
 	"kith/loadtest/result"
 )
 
-// An Objective is what must hold: all of its terms. The zero value always holds.
+// An Objective is a list of thresholds that must all be met. The zero value always passes.
 type Objective []Term
 
-// A Term bounds one figure.
+// A Term is a threshold on one metric, such as p99<50ms.
 type Term struct {
 	Figure string
 
 	text     string
 	relation string
 	bound    float64 // in unit
-	unit     string  // as it was written
+	unit     string  // as written by the user
 }
 
-// A measure says what a unit measures, and how many of the smallest one it is.
+// A measure is a unit's dimension and its size relative to the smallest unit of that dimension.
 type measure struct {
 	of   result.Unit
 	size float64
 }
 
-// units has those of figures, and others that people write.
+// units lists the units that a threshold may use.
 var units = map[string]measure{
 	"us": {result.Seconds, 1}, "µs": {result.Seconds, 1}, "ms": {result.Seconds, 1e3}, "s": {result.Seconds, 1e6}, "m": {result.Seconds, 60e6},
 	"B": {result.Bytes, 1}, "KiB": {result.Bytes, 1 << 10}, "MiB": {result.Bytes, 1 << 20}, "GiB": {result.Bytes, 1 << 30},
@@ -45,7 +45,8 @@ var term = regexp.MustCompile(`^([a-z][a-z0-9_.]*)\s*(<=|>=|<|>|=)\s*([0-9]+(?:\
 
 var percentile = regexp.MustCompile(`^p[0-9.]+$`)
 
-// Parse reads terms with commas between them. A text of only spaces has none.
+// Parse parses comma-separated thresholds. Blank text yields an empty Objective. Errors carry the code
+// exit.Usage.
 func Parse(text string) (o Objective, _ error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
@@ -54,7 +55,7 @@ func Parse(text string) (o Objective, _ error) {
 		part = strings.TrimSpace(part)
 		m := term.FindStringSubmatch(part)
 		if m == nil {
-			return nil, exit.Errorf(exit.Usage, "%q is no part of an objective: write a figure, one of < <= = >= >, and a number with its unit, as in p99<50ms,lost=0", part)
+			return nil, exit.Errorf(exit.Usage, "invalid threshold %q: expected a metric, one of < <= = >= >, and a number with a unit, as in p99<50ms,lost=0", part)
 		}
 		if _, known := units[m[4]]; !known && m[4] != "" {
 			return nil, exit.Errorf(exit.Usage, "%q has an unknown unit: use one of %s", part, strings.Join(slices.Sorted(maps.Keys(units)), " "))
@@ -63,7 +64,7 @@ func Parse(text string) (o Objective, _ error) {
 		if err != nil {
 			return nil, exit.Errorf(exit.Usage, "the number in %.40q is too large", part)
 		}
-		if m[4] == "" && bound != 0 && percentile.MatchString(m[1]) { // The units of other figures are known only after the run.
+		if m[4] == "" && bound != 0 && percentile.MatchString(m[1]) { // Other metrics' units are only known after the run.
 			return nil, exit.Errorf(exit.Usage, "%s needs a unit, as in %[1]sms", part)
 		}
 		o = append(o, Term{Figure: m[1], text: m[1] + m[2] + m[3] + m[4], relation: m[2], bound: bound, unit: m[4]})
@@ -71,7 +72,7 @@ func Parse(text string) (o Objective, _ error) {
 	return o, nil
 }
 
-// String returns what Parse reads.
+// String formats o in the syntax that Parse accepts.
 func (o Objective) String() string {
 	var terms []string
 	for _, t := range o {
@@ -80,25 +81,25 @@ func (o Objective) String() string {
 	return strings.Join(terms, ",")
 }
 
-// Check returns nil if the objective holds, and an error with the code exit.Missed if it does not. A figure that was not measured
-// never holds: that error has the code exit.Usage, like that of a wrong unit.
+// Check returns an error with the code exit.Missed if any threshold is not met. An unmeasured metric or a
+// wrong unit yields exit.Usage instead.
 func (o Objective) Check(all result.Figures) error {
 	var missed []string
 	for _, t := range o {
 		f, found := all.Find(t.Figure)
 		if !found {
-			return exit.Errorf(exit.Usage, "the objective names %s, which this run has not measured; it has %s", t.Figure, names(all))
+			return exit.Errorf(exit.Usage, "the SLO refers to %s, which this run did not measure; available metrics: %s", t.Figure, names(all))
 		}
 		holds, err := t.holds(f)
 		if err != nil {
 			return err
 		}
 		if !holds {
-			missed = append(missed, fmt.Sprintf("%s is %s, not %s", f.Name, f.Text(), strings.TrimPrefix(t.text, f.Name)))
+			missed = append(missed, fmt.Sprintf("%s is %s, expected %s", f.Name, f.Text(), strings.TrimPrefix(t.text, f.Name)))
 		}
 	}
 	if missed != nil {
-		return exit.Errorf(exit.Missed, "the objective is missed: %s", strings.Join(missed, "; "))
+		return exit.Errorf(exit.Missed, "SLO not met: %s", strings.Join(missed, "; "))
 	}
 	return nil
 }
@@ -128,7 +129,7 @@ func names(all result.Figures) string {
 func (t Term) holds(f result.Figure) (bool, error) {
 	bound, own := t.bound, units[string(f.Unit)]
 	switch {
-	case t.unit == "" && t.bound != 0 && own.of == result.Seconds: // Nobody knows whether 50 is ms or µs.
+	case t.unit == "" && t.bound != 0 && own.of == result.Seconds: // A duration without a unit is ambiguous.
 		return false, exit.Errorf(exit.Usage, "%s needs a unit, as in %s%s", t.text, t.text, f.Unit)
 	case t.unit != "" && units[t.unit].of != own.of:
 		return false, exit.Errorf(exit.Usage, "%s has the wrong unit: %s is %s", t.text, f.Name, f.Text())

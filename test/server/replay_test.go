@@ -38,7 +38,7 @@ func TestReplay_ReproducesLog(t *testing.T) {
 		Logs:  []string{log}, Pace: 10_000, Visitors: []string{"ann"}, Seed: 1,
 		Say: func(sentence string) { said = append(said, sentence) },
 	}))
-	if len(said) != 2 || !strings.HasSuffix(said[1], "the log has ended") {
+	if len(said) != 2 || !strings.HasSuffix(said[1], "replay finished") {
 		t.Errorf("the replay said %q, want its beginning and its end", said)
 	}
 	events := s.visibleEvents(t, "ann")

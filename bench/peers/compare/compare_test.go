@@ -66,7 +66,7 @@ func TestRun_ContinuesAfterPeerFailure(t *testing.T) {
 			t.Errorf("%s =\n%s\nwant the figures of Kith, and for the peer only that it has failed", name, s)
 		}
 	}
-	for _, want := range []string{"lossy has failed direct-1 in round 2: one was lost", "absent was skipped: it is not in PATH."} {
+	for _, want := range []string{"lossy failed direct-1 in round 2: one was lost", "absent was skipped: it is not in PATH."} {
 		if !slices.Contains(c.notes(), want) {
 			t.Errorf("notes = %q, want %q among them", c.notes(), want)
 		}

@@ -22,9 +22,10 @@ import (
 )
 
 const (
-	// tickEvery is how often the hub gets its tick, and the caller sees the progress.
+	// tickEvery is the interval between hub ticks and progress updates.
 	tickEvery = 100 * time.Millisecond
-	// defaultTimeout is how long the server may be silent before what is missing counts as lost.
+	// defaultTimeout is how long to wait for an unresponsive server before counting outstanding messages
+	// as lost.
 	defaultTimeout = time.Minute
 	// leaseTTL is longer than any run.
 	leaseTTL = 30 * 24 * time.Hour
@@ -36,17 +37,17 @@ type Population struct {
 	Hub       *session.Hub
 	Tenant    entity.Tenant
 	TextBytes int
-	InFlight  int           // of each sender
-	Timeout   time.Duration // with a silent server; 0: a minute
+	InFlight  int           // per sender
+	Timeout   time.Duration // for an unresponsive server; 0 means one minute
 
 	pairs     []*pair
-	slots     []*slot // of the last Run
-	ready     []*slot // whose people have heard something
+	slots     []*slot // from the latest Run
+	ready     []*slot // slots with new input
 	signer    *oracle.Signer
 	exchanges int
-	counts    oracle.Counts // of the exchanges that are over
+	counts    oracle.Counts // totals of finished exchanges
 	failed    error
-	wake      chan struct{} // has room for one: the loop looks at all dirty connections
+	wake      chan struct{} // capacity 1: one wakeup flushes all dirty connections
 
 	mu    sync.Mutex // guards the field below
 	dirty []*fakeConn
@@ -55,14 +56,16 @@ type Population struct {
 // Round is a series of exchanges. In each, the users of a pair send each other messages and wait
 // for their delivery.
 type Round struct {
-	Slots     int                 // exchanges at the same time; at most as many as there are pairs
-	Exchanges int                 // in all
-	Messages  int                 // of one exchange
-	Pair      func(visit int) int // new pairs come in the order of their numbers, and sign in; for one that is talking, the next is taken
-	Tick      func(messages int)  // called often, with the messages that have arrived so far
+	Slots     int // concurrent exchanges; at most the number of pairs
+	Exchanges int // total exchanges
+	Messages  int // messages per exchange
+	// Pair picks the pair for an exchange. New pairs must be picked in index order, and sign in on first
+	// use. If the pair is busy, the next free pair is used.
+	Pair func(visit int) int
+	Tick func(messages int) // called periodically with the number of completed messages
 }
 
-// Serve makes the hub serve the population.
+// Serve connects the hub to backend and to the population. Call it before Run.
 func (pop *Population) Serve(backend session.Backend) {
 	pop.signer, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
 	pop.Hub.Serve(backend, pop)
@@ -82,10 +85,10 @@ func (pop *Population) Flush() {
 	}
 }
 
-// Counts returns what the oracle has counted in the exchanges that are over.
+// Counts returns the oracle's totals for all finished exchanges.
 func (pop *Population) Counts() oracle.Counts { return pop.counts }
 
-// Last returns the last conversation of each slot, whose history can be compared with its account.
+// Last returns each slot's most recent conversation, for history verification.
 func (pop *Population) Last() (all []*simclient.Conversation) {
 	for _, t := range pop.slots {
 		all = append(all, t.conversation)
@@ -93,7 +96,7 @@ func (pop *Population) Last() (all []*simclient.Conversation) {
 	return all
 }
 
-// Run returns when all messages of a round have arrived, or with the first fault.
+// Run runs r until all its messages are delivered or an error occurs.
 func (pop *Population) Run(ctx context.Context, r Round) error {
 	run := &round{Round: r}
 	pop.slots = nil
@@ -124,7 +127,7 @@ func (pop *Population) Run(ctx context.Context, r Round) error {
 	return pop.failed
 }
 
-// answer lets the people write who have heard something. It reports whether all is well.
+// answer processes the slots that have new input. It returns false if the round has failed.
 func (pop *Population) answer() bool {
 	for len(pop.ready) > 0 && pop.failed == nil {
 		t := pop.ready[len(pop.ready)-1]
@@ -134,7 +137,7 @@ func (pop *Population) answer() bool {
 	return pop.failed == nil
 }
 
-// write lets the sessions write what they have queued. It returns a list to use again.
+// write flushes the dirty sessions and returns a slice for reuse as spare.
 func (pop *Population) write(spare []*fakeConn) []*fakeConn {
 	pop.mu.Lock()
 	conns := pop.dirty
@@ -146,14 +149,14 @@ func (pop *Population) write(spare []*fakeConn) []*fakeConn {
 	return conns
 }
 
-// giveUp says what is missing.
+// giveUp counts the outstanding messages and fails the round after a timeout.
 func (pop *Population) giveUp() error {
 	for _, t := range pop.slots {
 		if t.pair != nil {
 			pop.addCounts(t.conversation.Checker)
 		}
 	}
-	pop.fail(exit.Errorf(exit.Server, "the server has stopped answering"))
+	pop.fail(exit.Errorf(exit.Server, "the server stopped responding"))
 	return pop.failed
 }
 
@@ -165,7 +168,7 @@ func (pop *Population) addCounts(a *oracle.Checker) {
 	}
 }
 
-// fail ends the round. Only the first error counts.
+// fail aborts the round. Only the first error is kept.
 func (pop *Population) fail(err error) {
 	if pop.failed == nil {
 		pop.failed = err

@@ -18,8 +18,8 @@ var codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, 
 // A round is a Round in progress.
 type round struct {
 	Round
-	begun, over int // exchanges
-	through     int // messages
+	begun, over int // exchanges started and finished
+	through     int // completed messages
 }
 
 // A pair is two users who are signed in.
@@ -27,7 +27,7 @@ type pair struct {
 	population   *Population
 	number       int
 	conversation uint64
-	slot         *slot // nil while they are silent
+	slot         *slot // nil while idle
 	conns        [2]fakeConn
 }
 
@@ -46,9 +46,9 @@ type slot struct {
 	frames     wire.Decoder
 	marked     bool // in Population.ready
 
-	pair         *pair // nil: there are no more exchanges
+	pair         *pair // nil when no exchanges remain
 	conversation *simclient.Conversation
-	started      bool // both are ready, and may send
+	started      bool // both users are ready to send
 	left         int  // messages to send
 }
 
@@ -62,7 +62,7 @@ func newSlot(c *Population, r *round) *slot {
 	return t
 }
 
-// next begins the next exchange, if there is one.
+// next starts the next exchange, if any.
 func (s *slot) next() {
 	c, r := s.population, s.round
 	if s.pair = nil; r.begun == r.Exchanges {
@@ -73,7 +73,7 @@ func (s *slot) next() {
 		n = (n + 1) % len(c.pairs)
 	}
 	r.begun, c.exchanges = r.begun+1, c.exchanges+1
-	s.rules.Run = fmt.Sprintf("%08x", c.exchanges) // So that no request id is used again.
+	s.rules.Run = fmt.Sprintf("%08x", c.exchanges) // Keeps request IDs unique.
 	s.conversation = simclient.NewConversation(&s.rules, c.exchanges, []string{userName(2 * n), userName(2*n + 1)})
 	s.started, s.left = false, r.Messages
 	known := n < len(c.pairs)
@@ -96,7 +96,7 @@ func (s *slot) next() {
 
 func userName(n int) string { return fmt.Sprintf("load-%07d", n) }
 
-// open makes the sessions of a new pair.
+// open creates the sessions of a new pair.
 func (pop *Population) open(n int) *pair {
 	p := &pair{population: pop, number: n}
 	for i := range p.conns {
@@ -107,7 +107,8 @@ func (pop *Population) open(n int) *pair {
 	return p
 }
 
-// signIn is the script of a new user. Both open the conversation, because a stranger can send only a request.
+// signIn is the setup script of a new user. Both users open the conversation so that it is not a message
+// request.
 var signIn = []simclient.Step{
 	{Frame: func(p *simclient.User, id uint32) ([]byte, error) { return codec.Connect(id, p.Name, nil) }},
 	{
@@ -129,7 +130,7 @@ func (s *slot) mark() {
 	}
 }
 
-// answer lets the two write what they have to say, and ends the exchange when nothing is missing.
+// answer writes the pair's pending output, and finishes the exchange once all its messages are delivered.
 func (s *slot) answer() {
 	if s.pair == nil {
 		return
@@ -137,7 +138,7 @@ func (s *slot) answer() {
 	people := s.conversation.Users
 	for _, p := range people {
 		if out := p.TakeOutput(); len(out) > 0 {
-			s.fail(p.Link.Write(append([]byte{}, out...))) // A copy, because the reply may give the person more to write.
+			s.fail(p.Link.Write(append([]byte{}, out...))) // Copy, since the reply may reuse the buffer.
 		}
 	}
 	if !s.started && people[0].Ready() && people[1].Ready() {
@@ -164,12 +165,13 @@ func (s *slot) fail(err error) {
 // clientConn is the client's end of a fakeConn.
 type clientConn struct{ conn *fakeConn }
 
-// Write implements talk.Link. It does what package socket does with the bytes of a client.
+// Write implements simclient.Link. Like package socket, it decodes the frames and passes them to the
+// session.
 func (c clientConn) Write(b []byte) error {
 	for len(b) > 0 {
 		m, n, err := c.conn.pair.slot.frames.Next(b, maxFrameBytes, maxFrameBytes)
 		if err != nil || n == 0 {
-			return fmt.Errorf("a user's frame was refused: %w", err)
+			return fmt.Errorf("invalid client frame: %w", err)
 		}
 		c.conn.session.Receive(m.Data)
 		b = b[n:]
@@ -186,7 +188,7 @@ func (f *fakeConn) Dirty() {
 	c.dirty = append(c.dirty, f)
 }
 
-// Write implements session.Conn. The user reads the bytes at once.
+// Write implements session.Conn. The user processes b synchronously.
 func (f *fakeConn) Write(b []byte) (unsent int) {
 	t := f.pair.slot
 	switch {
@@ -201,7 +203,8 @@ func (f *fakeConn) Write(b []byte) (unsent int) {
 	return 0
 }
 
-// readIdle reads what a silent user gets, such as news of their own log. They have all messages, so another one is a fault.
+// readIdle processes frames sent to an idle user, such as events from the user's own log. No messages are
+// outstanding, so any message is an error.
 func (f *fakeConn) readIdle(b []byte) {
 	c, n := f.pair.population, f.pair.number
 	rules := &simclient.Config{Codec: codec, Signer: oracle.NewSigner(), Now: func() int64 { return 0 }}
