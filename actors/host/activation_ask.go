@@ -46,8 +46,10 @@ func senderOf(j *Job) sender {
 		return sender{ref: j.call.Caller.Ref(), device: j.call.Caller.Device, calls: true}
 	case j.due != nil:
 		return sender{timer: j.due.Name()}
-	default:
+	case j.tell != nil:
 		return sender{ref: j.tell.From}
+	default:
+		return sender{} // the host itself, as for a sweep
 	}
 }
 

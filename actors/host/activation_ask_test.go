@@ -306,3 +306,16 @@ func TestAsk_DoesNotQueueBehindCallersQueries(t *testing.T) {
 	n.settle()
 	n.want("with a full line of queries", "phone [0] []", "flush")
 }
+
+func TestAsk_DoesNotBlockSweep(t *testing.T) {
+	n := newNode(t)
+	n.doOn("phone", 1, Ask(2), Add("x"))
+	n.run()
+	swept := false
+	n.post(n.call(&DoRequest{CounterId: 1}).To, &Job{isSweep: true, done: func(entity.Result) { swept = true }}, 0)
+	n.run()
+	if n.commit(); !swept {
+		t.Error("the sweep did not finish while a call was waiting for its ask")
+	}
+	n.settle()
+}

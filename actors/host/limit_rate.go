@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"sync"
@@ -97,7 +98,7 @@ func (a *Activation) spend(out *entity.Outcome) {
 	now := a.core.Clock.Elapsed()
 	for _, q := range out.Quotas {
 		if a.quotas[q.Key]-now > time.Duration(q.Burst-1)*q.Every {
-			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, q.Err
+			out.Reply, out.Signals, out.Asks, out.Err = nil, nil, nil, cmp.Or(q.Err, entity.ErrRateLimited)
 			return
 		}
 	}
