@@ -16,30 +16,32 @@ import (
 )
 
 const (
-	// MinResidents is the least number of people who live in an area that is smaller than a district. What hides
-	// somebody is residents, and not other users: four false accounts would make a crowd of five.
+	// MinResidents is the minimum population of any area smaller than a district. Anonymity is based on
+	// residents instead of users, because an attacker could inflate a user count with fake accounts.
 	MinResidents = 1000
-	// minSquareKm is the size of the smallest hexagon of the resolution Finest. Only the pentagons are smaller.
+	// minSquareKm is the size of the smallest hexagon at resolution Finest. Only pentagons are smaller.
 	minSquareKm = 0.44
-	// maxCellPopulation are more people than live in any cell of that resolution.
+	// maxCellPopulation is a sanity limit on the population of one cell at resolution Finest.
 	maxCellPopulation = 150_000
-	// maxTownPopulation are more than live in any town.
+	// maxTownPopulation is a sanity limit on the population of one census line.
 	maxTownPopulation = 50_000_000
 
-	// Towns is in place of the side of a square if each line of a census is a whole town.
+	// Towns is the side argument to ReadCensus for a census that lists towns instead of grid squares.
 	Towns = 0
 )
 
-// A Census says where people live: in the squares of a grid, or in towns. A town is spread over cells, which is an
-// estimate. A square is not: its people count for an area only if all of it lies inside.
+// Census holds population data, either by grid square or by town. A town's population is spread over
+// nearby cells as an estimate. A square's population counts toward an area only if the entire square lies
+// inside it.
 type Census struct {
-	cells   map[Area]float64 // of the resolution Finest; a square is in that of its centre
+	cells   map[Area]float64 // population at resolution Finest; squares are assigned by their center
 	squares []square
-	side    float64 // of a square in metres, or Towns
+	side    float64 // side length of a square in meters, or Towns
 }
 
-// ReadCensus reads lines with a number of people, a latitude and a longitude, which spaces, tabs, commas or semicolons
-// separate. It skips comments, which begin with #. Each line is the centre of a square whose side has so many metres.
+// ReadCensus parses lines of population, latitude and longitude, separated by spaces, tabs, commas or
+// semicolons. Comments start with #. Each line gives the center of a grid square that is side meters wide,
+// or of a town if side is Towns.
 func ReadCensus(r io.Reader, side float64) (*Census, error) {
 	c, lines := &Census{side: side}, bufio.NewScanner(r)
 	for n := 1; lines.Scan(); n++ {
@@ -51,7 +53,7 @@ func ReadCensus(r io.Reader, side float64) (*Census, error) {
 		people, at, ok := parseLine(fields)
 		switch {
 		case !ok:
-			return nil, fmt.Errorf("line %d must have three numbers: people, a latitude from -90 to 90, and a longitude from -180 to 180", n)
+			return nil, fmt.Errorf("line %d must have three numbers: a population, a latitude from -90 to 90, and a longitude from -180 to 180", n)
 		case side == Towns:
 			c.AddTown(people, at)
 		default:
@@ -83,7 +85,8 @@ func (c *Census) add(people float64, at Point) {
 	c.cells[At(at, Finest)] += people
 }
 
-// AddTown spreads the people of a town over a disc. Larger towns are denser: from 1,500 to 10,000 people on a km².
+// AddTown spreads a town's population over a disk. The assumed density grows with the town's size, from
+// 1,500 to 10,000 residents per km².
 func (c *Census) AddTown(people float64, at Point) {
 	const perDot, goldenAngle, kmPerDegree = 250, 2.399963, 111.195
 	density := min(10_000, max(1500, 2500*math.Pow(people/100_000, .25)))
@@ -95,30 +98,32 @@ func (c *Census) AddTown(people float64, at Point) {
 	}
 }
 
-// ErrEmptyCensus says that a census is empty.
-var ErrEmptyCensus = errors.New("nobody lives there")
+// ErrEmptyCensus is returned by Validate if the total population is zero.
+var ErrEmptyCensus = errors.New("the total population is zero")
 
-// Validate returns an error if the lines of a census cannot be where their people live. A map from it would call
-// cells crowded in which few people live.
+// Validate rejects implausible data, such as regional totals given as small grid squares. A map built from
+// such data would treat sparsely populated cells as crowded.
 func (c *Census) Validate() error {
 	all, most := 0.0, maxCellPopulation*max(1, c.side*c.side/1e6)
 	for _, a := range slices.Sorted(maps.Keys(c.cells)) {
 		if all += c.cells[a]; c.cells[a] > most {
-			return fmt.Errorf("%.0f people cannot live on the %.2f km² around %s", c.cells[a], a.SquareKm(), a.Centre())
+			return fmt.Errorf("a population of %.0f is implausible for the %.2f km² around %s", c.cells[a], a.SquareKm(), a.Centre())
 		}
 	}
 	switch alone := c.isolatedPopulation(); {
 	case all == 0:
 		return ErrEmptyCensus
 	case alone > all/2:
-		return fmt.Errorf("%.0f %% of the people live in squares of %.0f m that have no neighbours, so the lines are for larger regions", 100*alone/all, c.side)
+		return fmt.Errorf("%.0f%% of the population is in %.0f m squares with no neighbors; the lines probably describe larger regions", 100*alone/all, c.side)
 	}
 	return nil
 }
 
+// String formats the point as "lat, lng" with three decimal places.
 func (p Point) String() string { return fmt.Sprintf("%.3f, %.3f", p.Lat, p.Lng) }
 
-// Divide returns a map in which the districts of the census are as fine as the promise allows. All others are as in base.
+// Divide returns a copy of base in which the districts covered by the census are subdivided as finely as
+// MinResidents and the minimum area size allow.
 func (c *Census) Divide(base *Map) *Map {
 	sums := c.sums()
 	var parts [Finest - Coarsest]map[uint64]byte
@@ -152,7 +157,7 @@ func (c *Census) Divide(base *Map) *Map {
 	return m
 }
 
-// districts returns those in which the census has somebody, in order.
+// districts returns the sorted list of districts with a nonzero population.
 func (c *Census) districts() []Area {
 	districts := map[Area]bool{}
 	for a, people := range c.cells {
@@ -163,7 +168,7 @@ func (c *Census) districts() []Area {
 	return slices.Sorted(maps.Keys(districts))
 }
 
-// sums returns how many people are sure to live in each cell of each resolution.
+// sums returns a lower bound on the population of each cell at every resolution.
 func (c *Census) sums() map[Area]float64 {
 	sums := map[Area]float64{}
 	add := func(people float64, a Area) {
@@ -172,7 +177,7 @@ func (c *Census) sums() map[Area]float64 {
 		}
 	}
 	if c.side == Towns {
-		for _, a := range slices.Sorted(maps.Keys(c.cells)) { // In order, so that the same census gives the same sums.
+		for _, a := range slices.Sorted(maps.Keys(c.cells)) { // Sorted to make the floating-point sums deterministic.
 			add(c.cells[a], a)
 		}
 	}
@@ -184,8 +189,9 @@ func (c *Census) sums() map[Area]float64 {
 	return sums
 }
 
-// standaloneChildren returns the parts of a cell that are areas of their own. Those with too few people stay together, with as
-// many of the others as they need. So a coast does not make a city coarse, and what is left over is never small.
+// standaloneChildren returns the children of a that become separate areas. Underpopulated children stay
+// merged, together with a populous sibling if they need one to reach the minimum. This keeps a coastal
+// city fine-grained without leaving a remainder that is too small.
 func standaloneChildren(a Area, sums map[Area]float64) []Area {
 	if a.Res() == Finest {
 		return nil
@@ -199,7 +205,8 @@ func standaloneChildren(a Area, sums map[Area]float64) []Area {
 			rest += sums[part]
 		}
 	}
-	// A pentagon is too small even with enough people, so it always gets a neighbour.
+	// A single leftover child is always merged with a sibling, because it may be a pentagon, which is too
+	// small regardless of its population.
 	if len(own) > 0 && len(own) < len(parts) && (rest < MinResidents || len(own) == len(parts)-1) {
 		own = own[1:]
 	}
@@ -207,27 +214,28 @@ func standaloneChildren(a Area, sums map[Area]float64) []Area {
 }
 
 func (a Area) children() (parts []Area) {
-	cells, _ := h3.Cell(a).Children(a.Res() + 1) // It fails only for what is no cell.
+	cells, _ := h3.Cell(a).Children(a.Res() + 1) // Fails only for invalid cells.
 	for _, c := range cells {
 		parts = append(parts, Area(c))
 	}
 	return parts
 }
 
-// A Survey says how fine a map is for the people of a census, from Finest to Coarsest.
+// Survey counts a map's areas and their residents at each resolution, from Finest to Coarsest.
 type Survey [Finest - Coarsest + 1]struct {
 	Resolution int     `json:"resolution"`
-	SquareKm   float64 `json:"square_km"` // of an average cell
+	SquareKm   float64 `json:"square_km"` // average cell size
 	Areas      int     `json:"areas"`
 	People     float64 `json:"people"`
 }
 
-// Survey returns an error if a map breaks the promise anywhere in the districts of the census. It shares no
-// arithmetic with Divide: it asks the map about each of their cells, and about the surroundings of each square.
+// Survey returns statistics for m, or an error if an area in the census's districts is below the minimum
+// population or size. It is an independent check of Divide: it looks up every cell, and sample points
+// around every square, in the finished map.
 func (c *Census) Survey(m *Map) (s Survey, err error) {
 	for i := range s {
 		s[i].Resolution = Finest - i
-		s[i].SquareKm, _ = h3.HexagonAreaAvgKm2(Finest - i) // It fails only for what is no resolution.
+		s[i].SquareKm, _ = h3.HexagonAreaAvgKm2(Finest - i) // Fails only for invalid resolutions.
 	}
 	sure := map[Area]float64{}
 	for _, square := range c.squares {
@@ -236,7 +244,7 @@ func (c *Census) Survey(m *Map) (s Survey, err error) {
 		}
 	}
 	for _, district := range c.districts() {
-		cells, _ := h3.Cell(district).Children(Finest) // It fails only for what is no cell.
+		cells, _ := h3.Cell(district).Children(Finest) // Fails only for invalid cells.
 		people, inside := map[Area]float64{}, map[Area][]Area{}
 		for _, cell := range cells {
 			a := m.PublicArea(Area(cell))
@@ -246,11 +254,11 @@ func (c *Census) Survey(m *Map) (s Survey, err error) {
 			switch first := inside[a][0]; {
 			case len(inside[a]) == len(cells):
 			case c.side != Towns && math.Round(sure[a]) < MinResidents:
-				return s, fmt.Errorf("only %.0f people are sure to live in the area %s, around %s", sure[a], a, first.Centre())
+				return s, fmt.Errorf("only %.0f residents are guaranteed to be inside area %s, near %s", sure[a], a, first.Centre())
 			case c.side == Towns && math.Round(people[a]) < MinResidents:
-				return s, fmt.Errorf("only %.0f people live in the area %s, around %s", people[a], a, first.Centre())
+				return s, fmt.Errorf("only %.0f residents live in area %s, near %s", people[a], a, first.Centre())
 			case len(inside[a]) == 1 && first.SquareKm() < minSquareKm:
-				return s, fmt.Errorf("the area %s, around %s, has only %.2f km²", a, first.Centre(), first.SquareKm())
+				return s, fmt.Errorf("area %s, near %s, covers only %.2f km²", a, first.Centre(), first.SquareKm())
 			}
 			s[Finest-a.Res()].Areas++
 			s[Finest-a.Res()].People += people[a]

@@ -266,14 +266,14 @@ func TestCensus_SurveyFindsSparseArea(t *testing.T) {
 
 func TestCensus_RejectsImplausibleData(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                   "nobody lives there",
+		"":                                   "the total population is zero",
 		"# people lat lng\n\n10 48.8":        "line 3 must have three numbers",
 		"10 2.3 248.8":                       "line 1 must",
 		"-1 48.8 2.3":                        "line 1 must",
 		"NaN 48.8 2.3":                       "line 1 must",
-		"2100000,48.86,2.35":                 "2100000 people cannot live on",
-		"9000;48.86;2.35\r\n7000\t48.9\t2.5": "100 % of the people",
-		"900 48.86 2.35\n900 48.878 2.35":    "squares of 1000 m that have no neighbours",
+		"2100000,48.86,2.35":                 "a population of 2100000 is implausible",
+		"9000;48.86;2.35\r\n7000\t48.9\t2.5": "100% of the population",
+		"900 48.86 2.35\n900 48.878 2.35":    "1000 m squares with no neighbors",
 	} {
 		c, err := ReadCensus(strings.NewReader(text), 1000)
 		if err == nil {

@@ -7,19 +7,20 @@ import (
 	h3 "github.com/uber/h3-go/v4"
 )
 
-const earthMetres = 6_371_007.2 // Its radius, as H3 has it.
+const earthMetres = 6_371_007.2 // The Earth's radius as defined by H3.
 
-// A square is a line of a census that counts on a grid. Its people may all live in one corner, and each projection
-// turns it in another way. So all that is known is that they live within the circle through its corners.
+// square is one cell of a census grid. Its orientation depends on the projection, and its residents may
+// all live in one corner, so they are only assumed to live within its circumscribed circle.
 type square struct {
 	people float64
 	centre Point
 }
 
-// squareRadius returns the radius of that circle in metres.
+// squareRadius returns the radius of a square's circumscribed circle in meters.
 func (c *Census) squareRadius() float64 { return c.side / math.Sqrt2 }
 
-// enclosingCell returns the smallest cell whose parts cover a circle, or false if no district does.
+// enclosingCell returns the smallest cell whose descendants cover a circle. It returns false if the circle
+// crosses a district boundary.
 func enclosingCell(centre Point, metres float64) (Area, bool) {
 	at, touched := toVector(centre), []Area{At(centre, Finest)}
 	all := touched[0]
@@ -41,9 +42,10 @@ func enclosingCell(centre Point, metres float64) (Area, bool) {
 	return all, true
 }
 
-// fromOutline returns the metres from a place to the outline of a cell, less one for the curve of the earth.
+// fromOutline returns the distance in meters from a point to the cell's boundary, minus 1 meter to allow
+// for the Earth's curvature.
 func (a Area) fromOutline(at vector) float64 {
-	corners, _ := h3.Cell(a).Boundary() // It fails only for what is no cell.
+	corners, _ := h3.Cell(a).Boundary() // Fails only for invalid cells.
 	least, from := math.Inf(1), toVector(Point(corners[len(corners)-1]))
 	for _, corner := range corners {
 		to := toVector(Point(corner))
@@ -53,10 +55,11 @@ func (a Area) fromOutline(at vector) float64 {
 	return least - 1
 }
 
-// publicAreaOfCircle returns the area in which a map shows all of a circle, or false if there are several. It is the check
-// of holder, so it goes another way: it asks the map about points on rings, and most closely on the outermost.
+// publicAreaOfCircle returns the public area that contains an entire circle, or false if the circle spans
+// several areas. To cross-check enclosingCell with a different method, it samples points on concentric
+// rings, most densely on the outermost ring.
 func (m *Map) publicAreaOfCircle(centre Point, metres float64) (Area, bool) {
-	const betweenRings, onTheRim = 200, 25 // metres between two points
+	const betweenRings, onTheRim = 200, 25 // sample spacing in meters
 	sinLat, cosLat := math.Sincos(centre.Lat * math.Pi / 180)
 	sinLng, cosLng := math.Sincos(centre.Lng * math.Pi / 180)
 	at, north, east := toVector(centre), vector{-sinLat * cosLng, -sinLat * sinLng, cosLat}, vector{-sinLng, cosLng, 0}
@@ -73,9 +76,9 @@ func (m *Map) publicAreaOfCircle(centre Point, metres float64) (Area, bool) {
 	return a, true
 }
 
-// isolatedPopulation returns how many people live in squares that have no other at any of their sides.
+// isolatedPopulation returns the total population of squares that have no adjacent square.
 func (c *Census) isolatedPopulation() (people float64) {
-	next := 1.2 * c.side // Coordinates are rounded.
+	next := 1.2 * c.side // Allow for rounded coordinates.
 	boxOf := func(v vector) [3]int32 {
 		return [3]int32{int32(math.Floor(v[0] / next)), int32(math.Floor(v[1] / next)), int32(math.Floor(v[2] / next))}
 	}
@@ -98,7 +101,7 @@ func (c *Census) isolatedPopulation() (people float64) {
 	return people
 }
 
-// A vector is in metres from the centre of the earth, so poles and the date line are like anywhere else.
+// vector is an Earth-centered position in meters. It avoids special cases at the poles and the date line.
 type vector [3]float64
 
 func toVector(p Point) vector {

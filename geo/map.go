@@ -8,31 +8,35 @@ import (
 	"sync"
 )
 
-// A Map divides the earth into the areas that others are told. Each district is one, unless some of its parts
-// are areas of their own, and so on down to Finest. What is left of a cell goes by the name of the whole.
-// It is fixed: areas that followed the crowd would tell who has come. The zero Map has only districts.
+// Map partitions the Earth into the public areas shown to other users. Each district is an area, and
+// populous child cells are split off as separate areas, recursively down to Finest. The remainder of a
+// split cell keeps that cell's index.
+//
+// A Map is static, because areas that adapted to user density would reveal when users arrive. The zero Map
+// contains only districts.
 type Map struct {
 	levels [Finest - Coarsest]level
 }
 
-// A level has the cells of one resolution that are divided.
+// level lists the subdivided cells at one resolution.
 type level struct {
-	cells []uint64 // sorted; see short
-	parts []byte   // of each cell. Bit d: the part with the digit d is an area of its own.
+	cells []uint64 // sorted compactOrder values
+	parts []byte   // one bitmask per cell; bit d is set if child d is a separate area
 }
 
-// compactOrder returns the Order of a cell without the digits that are the same in all of its resolution.
+// compactOrder returns a cell's Order without the unused trailing digits.
 func compactOrder(a Area) uint64 { return a.Order() >> (digitBits * (digits - a.Res())) }
 
-// digit returns which part of its parent a cell is.
+// digit returns a cell's position among its parent's children, from 0 to 6.
 func digit(a Area) uint64 { return compactOrder(a) & (1<<digitBits - 1) }
 
-// builtIn is made from 162,740 towns of GeoNames (geonames.org, CC BY 4.0), as Census.AddTown spreads them.
+// builtIn is the encoded default map. It was built with Census.AddTown from 162,740 towns in GeoNames
+// (geonames.org, CC BY 4.0).
 //
 //go:embed people.areas
 var builtIn []byte
 
-// World returns the map that is built in.
+// World returns the built-in world map.
 var World = sync.OnceValue(func() *Map {
 	m, err := ParseMap(builtIn)
 	if err != nil {
@@ -41,7 +45,7 @@ var World = sync.OnceValue(func() *Map {
 	return m
 })
 
-// PublicArea returns the area that others are told for somebody who is in a cell.
+// PublicArea returns the area that other users see for a user in cell a.
 func (m *Map) PublicArea(a Area) Area {
 	for res := Coarsest; res < a.Res(); res++ {
 		l := &m.levels[res-Coarsest]
@@ -52,8 +56,8 @@ func (m *Map) PublicArea(a Area) Area {
 	return a
 }
 
-// Bytes returns the file of a map. For each level it has the number of cells, the differences between them, both
-// as varints, and a byte with the parts of each.
+// Bytes encodes the map. Each level consists of a varint cell count, the delta-encoded cells as varints,
+// and one bitmask byte per cell.
 func (m *Map) Bytes() (b []byte) {
 	for _, l := range m.levels {
 		b = binary.AppendUvarint(b, uint64(len(l.cells)))
@@ -66,9 +70,9 @@ func (m *Map) Bytes() (b []byte) {
 	return b
 }
 
-// ParseMap reads the result of Bytes.
+// ParseMap decodes a map encoded by Bytes. The map retains b.
 func ParseMap(b []byte) (*Map, error) {
-	m, damaged := &Map{}, errors.New("this is not a whole map of areas; `kith geo areas` makes one")
+	m, damaged := &Map{}, errors.New("the area map is invalid or truncated; create one with `kith geo areas`")
 	for i := range m.levels {
 		count, n := binary.Uvarint(b)
 		if n <= 0 || count > uint64(len(b)) {

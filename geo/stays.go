@@ -7,53 +7,60 @@ import (
 )
 
 const (
-	// samePlace is the distance in metres within which two exact fixes are of one place. With 100, the rare fixes that are
-	// far off betray a third of all homes: see TestStays_HidesHomeForSixtyNights.
+	// samePlace is the distance in meters within which two precise fixes are treated as the same place. At
+	// 100 m, outliers would reveal a third of all homes; see TestStays_HidesHomeForSixtyNights.
 	samePlace = 250
-	// accuracyFactor is how many times its accuracy a fix may be off. One in three is further off than it says, and the same home has hundreds.
+	// accuracyFactor converts a fix's reported accuracy to its assumed maximum error. A wide margin is
+	// needed because one fix in three exceeds its reported accuracy, and a home produces hundreds of
+	// fixes.
 	accuracyFactor = 3
-	// maxStickyMetres is the distance in metres up to which an exact fix keeps to the cell of a rough one. If that was further
-	// off, it says little about a border.
+	// maxStickyMetres is the distance in meters within which a precise fix reuses the cell of an earlier
+	// imprecise fix. At greater distances, a change of cell reveals little about how close the border is.
 	maxStickyMetres = 1000
-	// minStay is how long a phone has to be at a place to remember it. So a walk does not push out the home.
+	// minStay is how long a phone must stay at a place before the place is remembered. It keeps a walk
+	// from evicting the user's home.
 	minStay = 5 * time.Minute
-	// sameVisit is how long after the last fix a rough one changes nothing. Later it must not name the small area of a
-	// place at which its user may not be.
+	// sameVisit is how long after the previous fix an imprecise fix still reports the same cell. After
+	// that the user may have moved, so a coarser cell is reported.
 	sameVisit = time.Hour
-	// maxStays bounds the places that a phone remembers. Those that it has not seen for longest go first.
+	// maxStays limits the number of remembered places. The least recently visited place is evicted first.
 	maxStays = 200
-	// stayTTL is how long it remembers a place without a visit.
+	// stayTTL is how long a place is remembered after the last visit.
 	stayTTL = 90 * 24 * time.Hour
 )
 
-// insideMetres is half the width of the smallest cell of a resolution. A fix that is less exact needs a coarser one.
+// insideMetres is half the width of the smallest cell at each resolution. A fix with a larger error is
+// reported at a coarser resolution.
 var insideMetres = [...]float64{6: 2500, 7: 950, 8: 350}
 
-// A Fix is where a phone's system says that it is.
+// Fix is a location reading from the phone's operating system.
 type Fix struct {
 	Point
-	Accuracy float64 // in metres
+	Accuracy float64 // in meters
 	At       time.Time
 }
 
-// Stays is what a phone remembers, so that at one place it only ever says one cell, or larger ones that contain it.
-// Fixes wobble: near a border their cell flips, and whoever counts that finds the home. Clients in other languages
-// do the same, and test it with testdata/stays.tsv. The zero value remembers nothing.
+// Stays remembers the places where a phone has stayed, so that the phone always reports the same cell, or
+// an ancestor of it, for the same place. Otherwise, GPS noise near a border would flip the cell, and an
+// attacker could locate a home by counting the flips.
+//
+// Clients in other languages should implement the same algorithm and test it against testdata/stays.tsv.
+// The zero value is ready to use.
 type Stays struct {
-	known    []stay // the one that was visited last comes last
-	reported Area   // for the last fix
+	known    []stay // least recently visited first
+	reported Area   // the cell returned for the previous fix
 }
 
-// A stay is a place, by its first fix and the time of its last one.
+// stay is a remembered place. It holds the position of the first fix there and the time of the latest.
 type stay struct {
 	Fix
 	cell Area
-	// fixes counts those since the phone has been there for minStay. While it is 0, At is that of the first fix, and the
-	// next place makes the phone forget this one.
+	// fixes counts the fixes received after the phone had been here for minStay. While it is zero, the
+	// stay is provisional: At is the time of the first fix, and moving elsewhere discards the stay.
 	fixes int
 }
 
-// Report returns the cell to tell the server.
+// Report records a fix and returns the cell to send to the server.
 func (s *Stays) Report(f Fix) Area {
 	res := Finest
 	for res > Coarsest && f.Accuracy > insideMetres[res] {
@@ -80,15 +87,15 @@ func (s *Stays) Report(f Fix) Area {
 	return s.reported
 }
 
-// placeOf returns the index of the place at which a fix is, or -1. A rough fix stays where the last one was, if it can.
-// Otherwise near places and those with many fixes come first. By distance alone, or by the last visit alone, rough
-// fixes at home flip between the places around it.
+// placeOf returns the index of the known place that matches f, or -1. An imprecise fix matches the current
+// place if possible. Otherwise, places are ranked by distance divided by their number of fixes. Ranking by
+// distance or recency alone would make imprecise fixes at home flip between nearby places.
 func (s *Stays) placeOf(f Fix) int {
 	found, least := -1, math.Inf(1)
 	for i, k := range s.known {
 		d := DistanceMetres(k.Point, f.Point)
 		switch score := d / float64(k.fixes+1); {
-		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0): // Or the fix knows much better.
+		case d > samePlaceRadius(k.Accuracy, f.Accuracy), samePlaceRadius(k.Accuracy, 0) > 2*samePlaceRadius(f.Accuracy, 0): // Too far away, or f is much more precise.
 		case score <= least, samePlaceRadius(f.Accuracy, 0) > samePlace && s.stillAt(i, f):
 			found, least = i, score
 		}
@@ -96,14 +103,15 @@ func (s *Stays) placeOf(f Fix) int {
 	return found
 }
 
-// stillAt reports whether the fix before f was at a place, and not long ago.
+// stillAt reports whether the previous fix was at place i and within sameVisit of f.
 func (s *Stays) stillAt(i int, f Fix) bool {
 	return i == len(s.known)-1 && f.At.Sub(s.known[i].At).Abs() <= sameVisit
 }
 
-// newCell returns the cell of a new place. A coarse one is the parent of the fine one: the coarse cell of the point
-// may be another, and share only a sliver with it. If a rougher fix has named a cell here, it is a part of that
-// cell, or else that cell itself: one across its border would say that the place is near the border.
+// newCell returns the cell for a new place. Coarse cells are derived from the finest cell, because a
+// direct lookup could return a different cell that overlaps it only in a sliver. If an imprecise fix has
+// already reported a cell here, the result is that cell or a descendant, because a neighboring cell would
+// reveal that the place is near the border.
 func (s *Stays) newCell(f Fix, res int) Area {
 	cell := At(f.Point, Finest).Parent(res)
 	for _, k := range slices.Backward(s.known) {
@@ -118,10 +126,12 @@ func (s *Stays) newCell(f Fix, res int) Area {
 // fix at which it was marked. The list never leaves the phone.
 type PrivacyZones []Fix
 
-// Contains reports whether a fix can be at one of the places. So a rough fix, or a rough place, reaches further.
+// Contains reports whether f could be inside one of the zones. A zone's radius grows with the inaccuracy
+// of both fixes.
 func (p PrivacyZones) Contains(f Fix) bool {
 	return slices.ContainsFunc(p, func(k Fix) bool { return DistanceMetres(k.Point, f.Point) <= samePlaceRadius(k.Accuracy, f.Accuracy) })
 }
 
-// samePlaceRadius returns how many metres apart two fixes of one place can be, by their accuracies.
+// samePlaceRadius returns the maximum distance in meters between two fixes of the same place, given their
+// accuracies.
 func samePlaceRadius(a, b float64) float64 { return max(samePlace, accuracyFactor*math.Hypot(a, b)) }

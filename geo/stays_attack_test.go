@@ -25,8 +25,8 @@ func TestStays_HidesHomeForSixtyNights(t *testing.T) {
 	for _, c := range []struct {
 		fixes string
 		rough float64
-	}{{"exact", 0}, {"half of them rough", .5}, {"all rough", 1}} {
-		for _, rule := range []string{"Kith: the phone remembers where it stays", "mutant: the cell of each fix"} {
+	}{{"exact", 0}, {"half rough", .5}, {"all rough", 1}} {
+		for _, rule := range []string{"Kith: remembers visited places", "mutant: reports the cell of each fix"} {
 			isMutant := rule[0] == 'm'
 			var found []float64
 			for len(found) < *homes {

@@ -9,21 +9,21 @@ import (
 	"kith/actors/entity"
 )
 
-// batchWriter converts groups to batches. It reuses its memory.
+// batchWriter converts groups of writes to Pebble batches, reusing its buffers.
 type batchWriter struct {
 	batch *pebble.Batch
-	mark  []byte  // begins each group in the log before which all is synced; never stored as a row
+	mark  []byte  // prefixes a WAL record if all earlier records are synced; not stored as a row
 	order []int32 // indices of the group, sorted by key
 }
 
-// markOffset is the offset of a group's mark in its record: after the header of the batch
-// (12 bytes) and the kind and length of the mark.
+// markOffset is the position of the mark in a WAL record. It follows the 12-byte batch header and the
+// mark's kind and length bytes.
 const markOffset = 14
 
-// fill fills the batch with a group and returns how many operations it has.
+// fill resets the batch, adds the group's writes, and returns the number of operations added.
 func (w *batchWriter) fill(group []entity.Write, marked bool) (rows int, err error) {
 	w.batch.Reset()
-	if marked { // A power cut may tear an unsynced group and leave later ones, which must not look like damage.
+	if marked { // Groups after an unsynced group are unmarked, or a torn write would look like corruption.
 		if err := w.batch.LogData(w.mark, nil); err != nil {
 			return 0, err
 		}
@@ -36,12 +36,12 @@ func (w *batchWriter) fill(group []entity.Write, marked bool) (rows int, err err
 
 func isRange(r entity.Write) bool { return r.End != nil }
 
-// inOrder adds the writes in their order: a range deletes rows that were written before
-// it, but not those written after it.
+// inOrder adds the writes in their original order. Order matters because a range deletion affects only
+// earlier writes.
 func (w *batchWriter) inOrder(group []entity.Write) (rows int, err error) {
 	for i := range group {
 		if r := &group[i]; r.End != nil && bytes.Compare(r.Key, r.End) >= 0 {
-			continue // An empty range has no rows, and Pebble refuses it.
+			continue // Pebble rejects empty ranges.
 		}
 		if err := w.add(&group[i]); err != nil {
 			return 0, err
@@ -51,13 +51,14 @@ func (w *batchWriter) inOrder(group []entity.Write) (rows int, err error) {
 	return rows, nil
 }
 
-// sorted adds only the last write of each key, in key order. Nobody can see the earlier
-// ones, and some rows, such as the head of an entity, are written by each of its Steps.
+// sorted adds only the last write to each key, in key order. Earlier writes would never be visible, and
+// some rows, such as an entity's head, are written by every Step.
 //
-// CPU time of the committer per write in µs, compared with adding all writes in their
-// order, for groups of 50 and of 200: 4.5 : 4.4 and 2.8 : 2.7 if no key repeats (sorted
-// keys are too far apart to help the memtable), 2.4 : 3.0 and 1.5 : 1.7 if each key is
-// written three times.
+// Committer CPU time per write in µs, sorted vs. unsorted:
+//
+//	                     50 writes    200 writes
+//	distinct keys        4.5 vs. 4.4  2.8 vs. 2.7
+//	3 writes to each key 2.4 vs. 3.0  1.5 vs. 1.7
 func (w *batchWriter) sorted(group []entity.Write) (rows int, err error) {
 	w.order = w.order[:0]
 	for i := range group {

@@ -8,19 +8,16 @@ import (
 	"kith/actors/entity"
 )
 
-// Deleting a range is fast for the writer but slow for readers. Pebble stores range
-// deletions separately, and after each new one the next reader has to sort all those in
-// the memtable: 5 ms for 1,000 of them, 18 ms for 10,000, 47 ms for 20,000. Every
-// conversation deletes several ranges a day. So a range with few rows is deleted row by
-// row, which costs the committer 2 µs a row. Before this, the simulated town of
-// actors/sim, which keeps messages for a day, spent two thirds of its time on sorting.
+// Range tombstones are cheap to write but slow down reads. After each new one, the next reader must sort
+// all range tombstones in the memtable, which takes 5 ms for 1,000, 18 ms for 10,000 and 47 ms for 20,000.
+// Every conversation deletes several ranges a day, so small ranges are converted to point deletions, at 2
+// µs per row. Without this, the soak test in actors/sim spent two thirds of its time sorting tombstones.
 
-// maxPointDeletes is how many rows a group deletes one by one at most, which takes some
-// milliseconds. A range with more rows is deleted as a range. That is rare, because all
-// of its rows have to be written first.
+// maxPointDeletes limits the point deletions generated per group to a few milliseconds of work. Larger
+// ranges use a range tombstone. They are rare, because all their rows must have been written first.
 const maxPointDeletes = 4096
 
-// expandRanges returns the group with small ranges replaced by deletions of their rows.
+// expandRanges returns the group with small range deletions replaced by point deletions.
 func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, err error) {
 	var order []int32 // indices of the rows that the group writes, sorted by key
 	for i := range group {
@@ -36,7 +33,7 @@ func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, 
 		if err != nil && !isDamage(err) {
 			return nil, err
 		}
-		if err != nil || len(gone) > limit { // A range can be deleted without reading it.
+		if err != nil || len(gone) > limit { // Fall back to a range tombstone, which needs no reads.
 			all = append(all, *r)
 			continue
 		}
@@ -67,8 +64,7 @@ func putsOf(group []entity.Write) []int32 {
 	return order
 }
 
-// rowsIn returns deletions for the stored rows of a range. If there are more than most,
-// it returns most+1 of them.
+// rowsIn returns a point deletion for each stored row in the range. It stops after limit+1 rows.
 func (d *DB) rowsIn(r *entity.Write, limit int) (gone []entity.Write, err error) {
 	err = d.Scan(r.Key, r.End, false, func(key, _ []byte) bool {
 		gone = append(gone, entity.Write{Key: bytes.Clone(key)})

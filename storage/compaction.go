@@ -11,14 +11,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// compactionPause is how long no compaction starts after one has failed because of a
-// damaged table or a full disk. Such a failure is harmless, but Pebble would retry at
-// once, again and again.
+// compactionPause is the backoff after a compaction fails because of a corrupted SSTable or a full disk.
+// The failure loses no data, but Pebble would otherwise retry in a tight loop.
 const compactionPause = time.Minute
 
-// A compactionPacer decides when compactions may start. It works like Pebble's own scheduler, but
-// it can pause them. Pebble's scheduler also uses a timer that cannot be stopped; here
-// maintain calls poll instead.
+// compactionPacer wraps Pebble's compaction scheduler so that compactions can be paused. The scheduler's
+// periodic timer cannot be stopped, so it is disabled and DB.maintain calls poll instead.
 type compactionPacer struct {
 	*pebble.ConcurrencyLimitScheduler
 	until atomic.Int64 // end of the pause, in Unix nanoseconds
@@ -36,10 +34,10 @@ func (p *compactionPacer) Register(goroutines int, db pebble.DBForCompaction) {
 // pause pauses compactions for compactionPause.
 func (p *compactionPacer) pause() { p.until.Store(time.Now().Add(compactionPause).UnixNano()) }
 
-// poll starts compactions that have been waiting.
+// poll starts any pending compactions.
 func (p *compactionPacer) poll() {
 	if may, grant := p.TrySchedule(); may {
-		grant.Done() // Done starts the next one.
+		grant.Done() // Done schedules the next compaction.
 	}
 }
 

@@ -12,13 +12,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// ExitFault is the exit code of a process that a storage fault ended.
+// ExitFault is the process exit code after a fatal storage error.
 const ExitFault = 3
 
-// A Config says where a store is and which resources it may use. Only Dir is required.
+// Config specifies a store's location and resource limits. Only Dir is required.
 type Config struct {
-	// FS is the file system. Default: the machine's, with a log line for each slow
-	// operation.
+	// FS is the file system. It defaults to the operating system's, with logging of slow operations.
 	FS vfs.FS
 
 	// Dir is the store's directory. It is created if it does not exist. It must contain
@@ -34,64 +33,61 @@ type Config struct {
 	// writing.
 	ReadOnly bool
 
-	// Salvage, if set, opens a store read-only even if some of its tables or logs are missing
-	// or damaged. It is called for each damaged log. Reading from a damaged table returns an
-	// error.
+	// Salvage, if set, opens the store read-only even if SSTables or write-ahead log (WAL) files are
+	// missing or corrupted. It is called for each corrupted WAL file. Reads from a corrupted SSTable
+	// return an error.
 	Salvage func(file string, err error)
 
-	// CacheBytes is the minimum size of the block cache. Default 128 MiB.
+	// CacheBytes is the minimum size of the block cache. The default is 128 MiB.
 	CacheBytes int64
 
-	// MemTableBytes is the size of one memtable, the table in memory that receives the
-	// writes. Up to four of them exist while the disk is slow. Default 64 MiB.
+	// MemTableBytes is the size of one memtable. Up to four memtables exist when flushes fall behind. The
+	// default is 64 MiB.
 	MemTableBytes int64
 
-	// ShortLived says that rows are deleted within seconds, and seldom read. Then they are not compressed, and compactions
-	// begin later, when most of what they would copy is gone. 53 → 46 µs a message on three nodes, kith load direct.
+	// ShortLived tunes the store for rows that are rarely read and are deleted within seconds. It disables
+	// compression and delays compactions until most rows are already deleted. On three nodes under `kith
+	// load direct`, this cut the cost per message from 53 to 46 µs.
 	ShortLived bool
 
-	// MaxOpenFiles bounds the table files that are open at the same time. They count
-	// against the process's limit of file descriptors, like sockets. Default
-	// DefaultMaxOpenFiles.
+	// MaxOpenFiles limits the number of open SSTables, which count toward the process's file descriptor
+	// limit. The default is DefaultMaxOpenFiles.
 	MaxOpenFiles int
 
-	// MinFreeBytes is the free disk space below which Low returns true. It has to leave
-	// room for what is written within a second, for compactions, and for opening the
-	// store again. 0 means no limit.
+	// MinFreeBytes is the free disk space below which Low returns true. It must cover one second of
+	// writes, compactions, and reopening the store. Zero disables the check.
 	MinFreeBytes uint64
 
-	// OpenTimeout is how long Open may take, in addition to the time for reading the
-	// logs. Default 30 s.
+	// OpenTimeout is how long Open may take, in addition to the time allowed for WAL replay. The default
+	// is 30 seconds.
 	OpenTimeout time.Duration
 
-	// CommitTimeout is how long one commit may take. After that the disk counts as
-	// stuck, which is a fault. Default 30 s.
+	// CommitTimeout is how long a commit may take before it is treated as a fatal disk stall. The default
+	// is 30 seconds.
 	CommitTimeout time.Duration
 
-	// Random provides the secret of a new store (32 bytes) and each incarnation (8
-	// bytes). Default crypto/rand; the simulator provides a seeded source.
+	// Random is the source of a new store's secret (32 bytes) and of each incarnation (8 bytes). It
+	// defaults to crypto/rand; simulations use a seeded source.
 	Random io.Reader
 
-	// Logger receives what an operator should know. Default slog.Default().
+	// Logger receives messages for the operator. It defaults to slog.Default().
 	Logger *slog.Logger
 
-	// Fatal is called with the first fault: the disk has failed or its content is
-	// damaged, and the process must end. Default: log the fault and exit with
-	// ExitFault. If Fatal returns, nothing can be committed any more, and Close changes
-	// nothing.
+	// Fatal is called on the first fault, which is a disk error that the process cannot survive. By
+	// default it logs the error and exits with ExitFault. If Fatal returns, all further commits fail and
+	// Close does nothing.
 	Fatal func(error)
 
-	scratch bool                  // its rows can be computed again, so the log asks nothing of the operator
-	without []string              // names of tables that are read as if they were empty
-	secret  [secretBytes]byte     // of a new store; if zero, it is read from Random
-	tune    func(*pebble.Options) // nil except in benchmarks, which try other options
+	scratch bool                  // the data can be rebuilt, so corruption needs no operator action
+	without []string              // SSTables to treat as empty
+	secret  [secretBytes]byte     // secret for a new store; read from Random if zero
+	tune    func(*pebble.Options) // lets benchmarks override options
 }
 
-// DefaultMaxOpenFiles is exported for callers that calculate how many file descriptors
-// the process needs. 1,000 table files hold some tens of gigabytes.
+// DefaultMaxOpenFiles is the default for Config.MaxOpenFiles. It is enough for tens of gigabytes of
+// SSTables.
 const DefaultMaxOpenFiles = 1000
 
-// Defaults of Config.
 const (
 	defaultCacheBytes    = 128 << 20
 	defaultMemTableBytes = 64 << 20
@@ -116,7 +112,7 @@ func (c *Config) setDefaults() {
 	if c.Fatal == nil {
 		logger := c.Logger
 		c.Fatal = func(err error) {
-			logger.Error("the store has failed; the process exits", "err", err)
+			logger.Error("fatal storage error; exiting", "err", err)
 			os.Exit(ExitFault)
 		}
 	}
@@ -133,25 +129,24 @@ func setDefault[T comparable](v *T, to T) {
 // Tuning for two cores and small rows. Measured on a 2-core machine with
 // BenchmarkCommit, BenchmarkGet and BenchmarkScan.
 const (
-	memTables       = 4  // before writes stop, so that a burst can outlast a slow flush
-	bloomBitsPerKey = 10 // 1 % false positives
-	l0Compaction    = 4  // sublevels of L0 that start a compaction
-	l0ShortLived    = 16 // the same with Config.ShortLived
-	l0StopWrites    = 24 // sublevels of L0 that stop writes
+	memTables       = 4  // memtables before writes stall; absorbs bursts during a slow flush
+	bloomBitsPerKey = 10 // 1% false positives
+	l0Compaction    = 4  // L0 sublevels that trigger a compaction
+	l0ShortLived    = 16 // replaces l0Compaction if Config.ShortLived is set
+	l0StopWrites    = 24 // L0 sublevels that stall writes
 	minCompactions  = 1
 	maxCompactions  = 2 // both cores, when compactions are behind
 )
 
-// pebbleOptions returns the options for Pebble. Values are stored together with their
-// keys: separating them triples the cost of reading small rows.
+// pebbleOptions returns the options for Pebble. Value separation stays off, because it triples the cost of
+// reading small rows.
 func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 	o := &pebble.Options{
 		FS:   d.files,
 		Lock: d.lock,
 
-		// Pebble subtracts the memory of its memtables from the cache. Without the
-		// addition, two memtables would leave 16 KiB of a cache of 128 MiB, and a Get
-		// of a missing key would cost 70 µs instead of 10.
+		// Pebble charges memtables to the block cache, so add their size. Otherwise two memtables would
+		// leave only 16 KiB of a 128 MiB cache, and a Get of a missing key would take 70 µs instead of 10.
 		CacheSize: d.cfg.CacheBytes + memTables*d.cfg.MemTableBytes,
 
 		MemTableSize:                uint64(d.cfg.MemTableBytes),
@@ -161,12 +156,12 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 		L0StopWritesThreshold:       l0StopWrites,
 		CompactionConcurrencyRange:  func() (int, int) { return minCompactions, maxCompactions },
 
-		// A manifest is replaced as soon as most of it is about tables that are gone. It has their
-		// first and last keys, and Purge has no other way to get rid of it.
+		// Rotate the manifest as soon as it mostly describes deleted SSTables. It contains their first and
+		// last keys, and rotation is the only way for Purge to remove those keys.
 		MaxManifestFileSize: 1,
 
-		// An existing store keeps its format. Raising it cannot be undone, so an
-		// operator has to decide it; an upgrade of the program must not do it.
+		// Keep an existing store's format. A format upgrade is irreversible, so it must be the operator's
+		// decision and not a side effect of upgrading Kith.
 		FormatMajorVersion: pebble.FormatMinSupported,
 		ErrorIfNotExists:   !fresh,
 		ReadOnly:           d.cfg.ReadOnly,

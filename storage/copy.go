@@ -17,12 +17,12 @@ type CopyProgress struct {
 	Bytes int64 `json:"bytes"`
 }
 
-// Copy durably copies a checkpoint, or the store of a stopped server, into a directory
-// that is empty or does not exist. The copy gets a new incarnation when it is opened:
-// from then on its history differs from the original's, so positions that clients have
-// in the original are not valid in it. An interrupted copy cannot be opened, and no
-// empty store is created in its place. If progress is not nil, it is called after each
-// file.
+// Copy durably copies a checkpoint or a stopped server's store into an empty or new directory. If progress
+// is not nil, it is called after each file.
+//
+// The copy gets a new incarnation when it is opened, which invalidates clients' positions, because its
+// history diverges from the original's. If Copy is interrupted, Open rejects the destination instead of
+// creating an empty store there.
 func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err error) {
 	cfg := Config{Dir: from, ReadOnly: true}
 	cfg.setDefaults()
@@ -36,7 +36,7 @@ func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err 
 		if err != nil {
 			return err
 		}
-		// The identity comes last, because it says that all other files are complete.
+		// Write the identity file last, because it marks the copy as complete.
 		id := dir.found
 		id.incarnation = 0
 		return writeIdentity(cfg.disk(), draft, identityFile, id)
@@ -47,8 +47,8 @@ func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err 
 	return done, nil
 }
 
-// createDirAtomically fills a directory under a temporary name and renames it when it is complete and
-// durable. It first removes what an earlier attempt has left.
+// createDirAtomically fills a directory under a temporary name and renames it once it is complete and
+// durable. It first removes any leftovers from an earlier attempt.
 func createDirAtomically(disk vfs.FS, to string, fill func(draft string) error) error {
 	files, err := disk.List(to)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -76,8 +76,8 @@ func createDirAtomically(disk vfs.FS, to string, fill func(draft string) error) 
 	return syncDir(disk, disk.PathDir(to))
 }
 
-// makeDirWithParent creates a directory durably. If its parent does not exist, both appear in
-// one step: in an empty data folder a server would create a new store.
+// makeDirWithParent durably creates a directory. If the parent is missing, it creates both atomically,
+// because a server that found an empty data directory would create a new store.
 func makeDirWithParent(disk vfs.FS, dir string) error {
 	around := disk.PathDir(dir)
 	if _, err := disk.Stat(around); !errors.Is(err, fs.ErrNotExist) {

@@ -13,8 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A table may have a block that cannot be read or whose content has changed. That is not a
-// fault: reading this part returns an error, and everything else keeps working.
+// An unreadable or corrupted SSTable block is not fatal. Reads of that block return an error, and the rest
+// of the store keeps working.
 
 // readError reports that the disk could not read a file.
 type readError struct {
@@ -25,12 +25,12 @@ type readError struct {
 func (e readError) Error() string { return e.path + " cannot be read: " + e.err.Error() }
 func (e readError) Unwrap() error { return e.err }
 
-// isDamage reports whether an error was caused by a damaged table.
+// isDamage reports whether err was caused by a corrupted or unreadable SSTable.
 func isDamage(err error) bool {
 	return pebble.IsCorruptionError(err) || errors.As(err, new(readError))
 }
 
-// damagedFile returns the name of the damaged file that caused an error.
+// damagedFile returns the name of the corrupted file that caused err.
 func damagedFile(err error) string {
 	var bad readError
 	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
@@ -42,7 +42,7 @@ func damagedFile(err error) string {
 	return "a table"
 }
 
-// wrapReadError wraps the error of a reader.
+// wrapReadError adds context to a read error, and marks corruption with ErrDamaged and errDataCorrupted.
 func wrapReadError(doing string, err error) error {
 	if isDamage(err) {
 		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, errDataCorrupted, err)
@@ -50,20 +50,20 @@ func wrapReadError(doing string, err error) error {
 	return fmt.Errorf("storage: %s: %w", doing, err)
 }
 
-// damagedTables holds the names of the tables that are known to be damaged.
+// damagedTables is the set of SSTables known to be corrupted.
 type damagedTables struct {
 	mu    sync.Mutex // guards files
 	files map[string]bool
 }
 
-// Damaged returns the names of the files that are known to be damaged, sorted.
+// Damaged returns the sorted names of the files known to be corrupted.
 func (d *DB) Damaged() []string {
 	d.damaged.mu.Lock()
 	defer d.damaged.mu.Unlock()
 	return slices.Sorted(maps.Keys(d.damaged.files))
 }
 
-// reportDamage records that a table is damaged. It logs only the first error of each table.
+// reportDamage records that an SSTable is corrupted. It logs only the first error per file.
 func (d *DB) reportDamage(path string, err error) {
 	d.metrics.corruptions.Inc()
 	name := filepath.Base(path)
@@ -79,21 +79,21 @@ func (d *DB) reportDamage(path string, err error) {
 	switch {
 	case known:
 	case d.cfg.scratch:
-		d.log.Warn("a file is damaged whose rows are computed again; the disk may be failing", "file", path, "err", err.Error())
+		d.log.Warn("corrupted file in derived data, which will be rebuilt; the disk may be failing", "file", path, "err", err.Error())
 	default:
-		d.log.Error("a file of the store is damaged: a part of it cannot be read, everything else can; stop the server and run kith verify to see what is lost and what to do",
-			"file", path, "err", err.Error()) // As an error value it would be logged with its stack.
+		d.log.Error("corrupted file in the store; some data is unreadable; stop the server and run kith verify for details and recovery options",
+			"file", path, "err", err.Error()) // Pass a string to avoid logging a stack trace.
 	}
 }
 
-// A tableFile is a table file that is open for reading.
+// tableFile wraps an SSTable that is open for reading.
 type tableFile struct {
 	vfs.File
 	path         string
 	reportDamage func(path string, err error)
 }
 
-// ReadAt reports a table that the disk could not read.
+// ReadAt implements io.ReaderAt, and reports I/O errors as corruption.
 func (t tableFile) ReadAt(b []byte, at int64) (int, error) {
 	n, err := t.File.ReadAt(b, at)
 	if err != nil && !errors.Is(err, io.EOF) {

@@ -17,20 +17,20 @@ import (
 	"github.com/cockroachdb/pebble/v2/wal"
 )
 
-// checkFiles returns ErrDamaged if a file is shorter than the identity says, or if the
-// newest log has records after a damaged one. Pebble itself finds all other damage:
-// tables that are missing or have a different size, and damaged older logs.
+// checkFiles returns ErrDamaged if a manifest or WAL file does not match the length and checksum in the
+// identity file, or if the newest WAL has records after a corrupted record. Pebble itself detects missing
+// or resized SSTables and corruption in older WAL files.
 //
-// If bad is not nil, a damaged log is not an error, because a part of it may still be
-// useful. bad is called for each such log.
+// If bad is not nil, corrupted WAL files are reported to it instead of causing an error, so that their
+// valid records can be salvaged.
 func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err error)) error {
 	forgive := func(name string, err error) error {
 		if err == nil || !isLog(name) {
 			return err
 		}
 		if bad == nil {
-			return fmt.Errorf("%w. Acknowledged writes may be lost: put back an intact copy of this file, restore a backup, "+
-				"or accept the loss with `kith restore --salvage %s NEW-FOLDER`", err, dir)
+			return fmt.Errorf("%w. Acknowledged writes may be lost. Replace this file with an intact copy, restore a backup, "+
+				"or accept the loss with `kith restore --salvage %s NEW-DIR`", err, dir)
 		}
 		bad(name, err)
 		return nil
@@ -40,7 +40,7 @@ func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err 
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if manifest == "" {
-		return fmt.Errorf("%w: the marker that names the current manifest is missing", ErrDamaged)
+		return fmt.Errorf("%w: the manifest marker file is missing", ErrDamaged)
 	}
 	known := false
 	for _, f := range id.files {
@@ -53,7 +53,7 @@ func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err 
 		}
 	}
 	if !known {
-		return fmt.Errorf("%w: %s is not the manifest that the store had last", ErrDamaged, manifest)
+		return fmt.Errorf("%w: %s is not the store's latest manifest", ErrDamaged, manifest)
 	}
 	logs, err := wal.Scan(wal.Dir{FS: disk, Dirname: dir})
 	if err != nil {
@@ -62,12 +62,12 @@ func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err 
 	if len(logs) == 0 {
 		return nil
 	}
-	newest := logs[len(logs)-1] // The older ones were closed, so Pebble accepts no damage in them.
+	newest := logs[len(logs)-1] // Older WAL files were closed cleanly, so Pebble checks them strictly.
 	_, path := newest.SegmentLocation(0)
 	return forgive(disk.PathBase(path), checkLog(newest, id.mark()))
 }
 
-// check compares a file with what was known to be durable of it.
+// check verifies that the file still starts with its recorded durable prefix.
 func (f syncedPrefix) check(disk vfs.FS, dir string) error {
 	is, err := measure(disk, disk.PathJoin(dir, f.name), f.bytes)
 	switch {
@@ -78,20 +78,20 @@ func (f syncedPrefix) check(disk vfs.FS, dir string) error {
 	case is.bytes < f.bytes:
 		return fmt.Errorf("%w: %s was truncated: it has %d bytes, but %d were written", ErrDamaged, f.name, is.bytes, f.bytes)
 	case is.sum != f.sum:
-		return fmt.Errorf("%w: %s does not contain what was written", ErrDamaged, f.name)
+		return fmt.Errorf("%w: %s has a checksum mismatch", ErrDamaged, f.name)
 	}
 	return nil
 }
 
-// checkLog checks the newest log after the part that the identity covers. A power cut
-// may have torn its last record. But the only writer syncs each record before it writes
-// the next one, so a record after a damaged one proves that the disk has damaged the
-// log. Records cannot be recognized by their format alone, because the log contains
-// messages as their authors wrote them, who could imitate it. So each group begins with
-// a mark (see batchWriter), which is derived from a secret of the store.
+// checkLog checks the newest WAL beyond the prefix recorded in the identity file. A power failure can tear
+// the last record. However, the single writer syncs each record before writing the next, so any record
+// after an invalid one proves corruption.
 //
-// Damage to the last record looks the same as a torn write. It is reported only if the
-// identity covers the record, which it does about a second after the commit.
+// User messages could imitate the record format, so later records are recognized by a mark derived from
+// the store's secret (see batchWriter).
+//
+// Corruption of the last record is indistinguishable from a torn write. It is detected only once the
+// identity file covers the record, about a second after the commit.
 func checkLog(log wal.LogicalLog, mark []byte) error {
 	disk, path := log.SegmentLocation(0)
 	f, err := disk.Open(path)
@@ -117,12 +117,11 @@ const (
 	logHeader     = chunkHeader + chunkLogBytes // the smallest chunk in a log
 )
 
-// endOfRecords returns where the valid records of a log end, and the size of its chunk
-// headers. Pebble's own reader is not used, because it spends seconds on a damaged
-// chunk, trying to find a flipped bit.
+// endOfRecords returns the offset at which a WAL's valid records end, and its chunk header size. It avoids
+// Pebble's reader, which spends seconds searching a corrupted chunk for a flipped bit.
 func endOfRecords(f vfs.File, log uint32) (end int64, header int, err error) {
 	header = logHeader + chunkOffBytes
-	block, open := make([]byte, recordBlock), false // open: a record has begun and not ended
+	block, open := make([]byte, recordBlock), false // open is true inside a multi-chunk record
 	for start := int64(0); ; start += recordBlock {
 		n, err := f.ReadAt(block, start)
 		if err != nil && !errors.Is(err, io.EOF) {
@@ -148,9 +147,8 @@ func endOfRecords(f vfs.File, log uint32) (end int64, header int, err error) {
 	}
 }
 
-// checkAfterBadRecord returns ErrDamaged if a group begins after the record at bad, which may
-// itself be torn. A record that crosses the end of a block contains a chunk header
-// there, perhaps in the middle of a mark, so the headers are removed first.
+// checkAfterBadRecord returns ErrDamaged if another group starts after the invalid record at offset bad.
+// It strips the chunk headers at block boundaries first, because a header could split a mark.
 func checkAfterBadRecord(f vfs.File, path string, bad int64, header int, mark []byte) error {
 	b, start, err := readFrom(f, bad)
 	if err != nil {
@@ -167,7 +165,7 @@ func checkAfterBadRecord(f vfs.File, path string, bad int64, header int, mark []
 		at = next
 	}
 	if len(groups) > markOffset && bytes.Contains(groups[markOffset+1:], mark) {
-		return fmt.Errorf("%w: %s has a damaged record at %d and more records after it", ErrDamaged, path, bad)
+		return fmt.Errorf("%w: %s has a corrupted record at offset %d, followed by more records", ErrDamaged, path, bad)
 	}
 	return nil
 }
@@ -176,12 +174,12 @@ func checkAfterBadRecord(f vfs.File, path string, bad int64, header int, mark []
 type logChunk struct {
 	header int
 	size   int  // including the header
-	begins bool // the chunk begins a record
-	ends   bool // the chunk ends a record
+	begins bool // first chunk of a record
+	ends   bool // last chunk of a record
 }
 
-// parseLogChunk reads a chunk of the given log. ok is false if it is not a chunk or is
-// damaged.
+// parseLogChunk parses the chunk at the start of b. ok is false if the chunk is invalid or belongs to a
+// different WAL number.
 func parseLogChunk(b []byte, log uint32) (c logChunk, ok bool) {
 	kind := b[6]
 	if kind < 5 || kind > 12 || binary.LittleEndian.Uint32(b[chunkHeader:]) != log {
@@ -197,8 +195,7 @@ func parseLogChunk(b []byte, log uint32) (c logChunk, ok bool) {
 	return c, c.size <= len(b) && binary.LittleEndian.Uint32(b) == chunkSum(b[6:c.size])
 }
 
-// wholeRecords limits a log to its valid records, as if nothing had been written after
-// them.
+// wholeRecords wraps a WAL file so that it appears to end after its last valid record.
 func wholeRecords(f vfs.File, name string) (vfs.File, error) {
 	number, err := strconv.ParseUint(strings.TrimSuffix(filepath.Base(name), ".log"), 10, 32)
 	if err != nil {
@@ -233,8 +230,8 @@ func readFrom(f vfs.File, at int64) (b []byte, start int64, err error) {
 	return b, start, nil
 }
 
-// chunkSum returns the checksum of a chunk without its checksum and length, masked as
-// in LevelDB.
+// chunkSum returns LevelDB's masked CRC-32C of b, which must exclude the chunk's checksum and length
+// fields.
 func chunkSum(b []byte) uint32 {
 	sum := crc32.Checksum(b, castagnoli)
 	return (sum>>15 | sum<<17) + 0xa282ead8

@@ -23,10 +23,10 @@ func (d *DB) fail(err error) error {
 	return err
 }
 
-// failLogCreation is called when a new log cannot be created. If Config.Fatal returns, failLogCreation must
-// not return the error to Pebble (see trackingFS.Create), so it blocks forever.
+// failLogCreation reports a failure to create a WAL file as a fault. If Config.Fatal returns, it blocks
+// forever, because Pebble cannot handle the error (see trackingFS.Create).
 func (d *DB) failLogCreation(err error) error {
-	err = d.fail(fmt.Errorf("begin a log: %w", err))
+	err = d.fail(fmt.Errorf("create a WAL file: %w", err))
 	if d.serving.Load() {
 		select {}
 	}
@@ -39,13 +39,13 @@ type pebbleLog struct{ d *DB }
 // Infof logs Pebble's normal activity: files, flushes, compactions.
 func (l pebbleLog) Infof(format string, args ...any) {
 	if l.d.log.Enabled(context.Background(), slog.LevelDebug) {
-		l.d.log.Debug("pebble", "said", fmt.Sprintf(format, args...))
+		l.d.log.Debug("pebble", "message", fmt.Sprintf(format, args...))
 	}
 }
 
 // Errorf logs errors after which Pebble continues.
 func (l pebbleLog) Errorf(format string, args ...any) {
-	l.d.log.Error("pebble reports an error", "said", fmt.Sprintf(format, args...))
+	l.d.log.Error("pebble error", "message", fmt.Sprintf(format, args...))
 }
 
 // Fatalf is called when Pebble must not continue, because it would acknowledge data
@@ -78,13 +78,13 @@ func (s fatalError) Unwrap() (errs []error) {
 	return errs
 }
 
-// backgroundError is called when a flush or a compaction has failed. Pebble alone would
-// retry at once and forever, block all writers and report nothing.
+// backgroundError handles a failed flush or compaction. On its own, Pebble would silently retry forever
+// while blocking all writers.
 func (d *DB) backgroundError(err error) {
 	d.metrics.backgroundErrors.Inc()
-	if isDamage(err) || errors.Is(err, ErrFull) { // A compaction: no data is lost.
+	if isDamage(err) || errors.Is(err, ErrFull) { // These errors come from compactions, so no data is lost.
 		d.pacer.pause()
-		d.log.Error("a compaction has failed; it will be retried", "err", err.Error())
+		d.log.Error("compaction failed; will retry", "err", err.Error())
 		return
 	}
 	_ = d.fail(fmt.Errorf("flush or compact: %w", err)) // there is no caller to return it to

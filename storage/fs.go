@@ -17,34 +17,32 @@ import (
 type syncedPrefix struct {
 	name  string
 	bytes int64
-	sum   uint32 // checksum of these bytes
+	sum   uint32 // CRC-32C of the prefix
 }
 
-// trackingFS is the file system that Pebble uses. It maintains the store's identity, which
-// records how much of each manifest and each log is durable.
+// trackingFS wraps Pebble's file system to record the durable length and checksum of each manifest and WAL
+// file in the identity file.
 //
-// Pebble needs this help. It takes the end of a manifest or log for the place where a
-// power cut has torn the last write, however much is missing, and then deletes the
-// tables that the remaining manifest does not name. With the identity, checkFiles
-// detects missing data before Pebble opens anything. The identity is written after each
-// sync of a manifest, after the first sync of a log, before a log is deleted, when the store
-// is closed, and once a second while a log grows. So each flush and compaction costs a few
-// extra syncs, and a commit none. The checksum of a log is updated with each write, which
-// costs 0.05 µs for a message.
+// Pebble treats any truncated manifest or WAL as a torn write, no matter how much is missing, and then
+// deletes the SSTables that the truncated manifest does not list. The identity file lets checkFiles detect
+// the loss before Pebble opens the store.
 //
-// New logs always begin as empty files. Pebble would overwrite the file of an old log,
-// which makes an fsync cheaper. But then old messages would follow the last record, and
-// revoked messages would stay on the disk.
+// The identity file is written after each manifest sync, after a WAL's first sync, before a WAL is
+// deleted, on Close, and once a second while a WAL grows. This adds a few syncs to each flush and
+// compaction, and none to a commit. Updating the WAL checksum costs 0.05 µs per message.
+//
+// trackingFS also disables WAL recycling. Recycling makes fsync cheaper, but would leave old data,
+// including deleted messages, on disk after the last record.
 type trackingFS struct {
 	vfs.FS
 	dir          string
 	fail         func(error) error            // reports a fault
-	reportDamage func(path string, err error) // reports a table that cannot be read
-	checkSpace   func(bytes int) error        // returns ErrFull if a compaction must not write so many bytes
+	reportDamage func(path string, err error) // reports an unreadable SSTable
+	checkSpace   func(bytes int) error        // returns ErrFull if a compaction's write would not fit
 	lastOpened   atomic.Pointer[string]       // the last file that was opened
 
-	salvage bool     // read the valid part of damaged logs
-	without []string // as in Config
+	salvage bool     // read only the valid prefix of corrupted WAL files
+	without []string // see Config.without
 
 	// writing is held while the identity is written, so that an older version never replaces a
 	// newer one. It is taken before mu.
@@ -52,7 +50,7 @@ type trackingFS struct {
 
 	mu     sync.Mutex // guards the fields below; never held during I/O, because each commit takes it
 	id     identity
-	exists bool // the identity exists; it is first written when a new store is complete
+	exists bool // false until a new store is fully created
 	dirty  bool // a file has been synced since the identity was last written
 }
 
@@ -63,9 +61,8 @@ func isManifest(name string) bool { return strings.HasPrefix(filepath.Base(name)
 
 func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
 
-// Create creates a file. If a log cannot be created, it reports a fault and does not
-// return the error: Pebble would panic in a state from which it cannot recover, because
-// it would then release a lock that it does not hold.
+// Create implements vfs.FS. A failure to create a WAL file is reported as a fault instead of being
+// returned, because Pebble's error path would crash by releasing a lock that it does not hold.
 func (f *trackingFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
 	if err == nil && category == compactionCategory {
@@ -104,7 +101,7 @@ func (f *trackingFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error)
 	return file, nil
 }
 
-// List also lists the tables that are read as empty, which may be missing.
+// List implements vfs.FS. It includes the SSTables in f.without even if their files are missing.
 func (f *trackingFS) List(dir string) ([]string, error) {
 	names, err := f.FS.List(dir)
 	for _, name := range f.without {
@@ -115,7 +112,7 @@ func (f *trackingFS) List(dir string) ([]string, error) {
 	return names, err
 }
 
-// ReuseForWrite creates a new file and deletes the old one. Its contract allows this.
+// ReuseForWrite deletes the old file and creates a new one instead of recycling it, as vfs.FS permits.
 func (f *trackingFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if err := f.Remove(oldname); err != nil {
 		return nil, err
@@ -123,7 +120,7 @@ func (f *trackingFS) ReuseForWrite(oldname, newname string, category vfs.DiskWri
 	return f.Create(newname, category)
 }
 
-// Remove deletes a file. The identity forgets a log first, so that it is not reported
+// Remove deletes a file. A WAL file is first removed from the identity file, so that it is never reported
 // as missing.
 func (f *trackingFS) Remove(name string) error {
 	if f.PathDir(name) == f.dir {
@@ -145,7 +142,7 @@ func (f *trackingFS) forget(name string) error {
 	}
 	f.mu.Unlock()
 	if at < 0 || !isLog(name) {
-		return nil // The identity may name old manifests: only the current one is checked.
+		return nil // Stale manifest entries are harmless, because only the current manifest is checked.
 	}
 	return f.write()
 }
@@ -166,12 +163,12 @@ func (f *trackingFS) synced(d syncedPrefix) error {
 	f.dirty = true
 	f.mu.Unlock()
 	if at >= 0 && isLog(d.name) {
-		return nil // DB.recordLogLength writes it, off the commit path.
+		return nil // DB.recordLogLength persists the length outside the commit path.
 	}
 	return f.write()
 }
 
-// persist writes the identity. From then on, all changes to it are written, too.
+// persist writes the identity file and enables all later updates to it.
 func (f *trackingFS) persist() error {
 	f.mu.Lock()
 	f.exists = true
@@ -179,7 +176,7 @@ func (f *trackingFS) persist() error {
 	return f.write()
 }
 
-// writeIfDirty writes the identity if a log has grown since the last write.
+// writeIfDirty writes the identity file if a WAL has grown since the last write.
 func (f *trackingFS) writeIfDirty() error {
 	f.mu.Lock()
 	dirty := f.dirty
@@ -190,8 +187,8 @@ func (f *trackingFS) writeIfDirty() error {
 	return f.write()
 }
 
-// write writes the identity if the store has one. It records only lengths whose fsync has
-// returned, so a power cut cannot leave a file shorter than its record.
+// write updates the identity file unless the store is still being created. It records only synced lengths,
+// so a power failure cannot leave a file shorter than its recorded length.
 func (f *trackingFS) write() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -211,8 +208,7 @@ func (f *trackingFS) write() error {
 	return err
 }
 
-// A trackedFile records how much of it has become durable. Only one goroutine at a time
-// writes and syncs it.
+// trackedFile reports its durable prefix to trackingFS after each sync. It is not safe for concurrent use.
 type trackedFile struct {
 	vfs.File
 	of *trackingFS
@@ -220,11 +216,11 @@ type trackedFile struct {
 }
 
 func (k *trackedFile) Write(b []byte) (int, error) {
-	sum := crc32.Update(k.sum, castagnoli, b) // Before the write, which may change b.
+	sum := crc32.Update(k.sum, castagnoli, b) // Compute the checksum first, because Write may modify b.
 	n, err := k.File.Write(b)
 	k.bytes += int64(n)
 	k.sum = sum
-	return n, err // After an error Pebble writes no more to this file.
+	return n, err // Pebble stops using the file after an error.
 }
 
 func (k *trackedFile) Sync() error { return k.synced(k.File.Sync()) }
@@ -238,7 +234,7 @@ func (k *trackedFile) synced(err error) error {
 	return k.of.synced(k.syncedPrefix)
 }
 
-// measureAll describes the current state of all manifests and logs in a directory.
+// measureAll returns the length and checksum of every manifest and WAL file in dir.
 func measureAll(disk vfs.FS, dir string) (all []syncedPrefix, err error) {
 	names, err := disk.List(dir)
 	if err != nil {
@@ -257,7 +253,8 @@ func measureAll(disk vfs.FS, dir string) (all []syncedPrefix, err error) {
 	return all, nil
 }
 
-// measure reads a file, at most the given number of bytes unless that is negative.
+// measure returns the length and checksum of a file's first limit bytes, or of the whole file if limit is
+// negative.
 func measure(disk vfs.FS, path string, limit int64) (d syncedPrefix, err error) {
 	f, err := disk.Open(path, vfs.SequentialReadsOption)
 	if err != nil {

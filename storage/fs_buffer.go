@@ -7,12 +7,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// tableWriteBytes is how much of a new table is written at once. Pebble writes 4 KB at a
-// time, and then the kernel needs four times as much CPU time for the same data.
+// tableWriteBytes is the write buffer size for new SSTables. Pebble's own 4 KB writes cost four times as
+// much kernel CPU time.
 const tableWriteBytes = 128 << 10
 
-// A bufferedTable is a table file that is being written. It turns many small writes into a few
-// large ones.
+// bufferedTable buffers the writes to a new SSTable.
 type bufferedTable struct {
 	vfs.File
 	buffer *bufio.Writer

@@ -6,11 +6,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// SyncHook returns a file system for crash simulations. It calls hook right before each
-// sync of a write-ahead log, on the goroutine that syncs. At that moment Pebble already
-// shows the last commit, but it is not durable. A simulated power cut here finds code
-// that reveals it too early. hook may block, to delay a commit, and may clone the file
-// system.
+// SyncHook wraps fs for crash simulations. It calls hook on the syncing goroutine just before each WAL
+// sync, when the latest commit is visible in Pebble but not yet durable. A simulated power failure at that
+// point catches code that exposes a commit too early. hook may block to delay the commit, and may clone
+// the file system.
 func SyncHook(fs vfs.FS, hook func()) vfs.FS { return hookFS{fs, hook} }
 
 type hookFS struct {

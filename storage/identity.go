@@ -20,37 +20,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// FormatVersion is the format of a store, its rows and its files. A store of another
-// format is refused. Outbox and timer rows store method names, so renaming a method changes it.
+// FormatVersion is the version of the on-disk format, covering both rows and files. Open rejects any other
+// version. Renaming a method requires a new version, because outbox and timer rows store method names.
 const FormatVersion = 3
 
-// These errors say why a directory is refused, and what to do.
+// Errors returned by Open. Their messages are written for operators.
 var (
-	ErrInUse             = errors.New("it is already open, in another process or in this one; stop that one first")
-	ErrForeign           = errors.New("the directory is not a store, because it has no file KITH, and it is not empty; choose an empty one")
-	ErrVersion           = errors.New("it was written by a different version of this program; use that version, or start with an empty data folder")
-	ErrDamaged           = errors.New("the store is damaged; kith verify shows the damage, kith restore replaces the store by a backup or saves what is left")
-	ErrIncompleteRestore = errors.New("a restore into it was interrupted; run it again")
-	ErrMissing           = errors.New("there is no store")
+	ErrInUse             = errors.New("the store is already open; stop the process that is using it")
+	ErrForeign           = errors.New("the directory is not empty and is not a store (it has no KITH file); choose an empty directory")
+	ErrVersion           = errors.New("the store was written by a different version of kith; use that version, or start with an empty data directory")
+	ErrDamaged           = errors.New("the store is corrupted; run kith verify for details, and kith restore to restore a backup or salvage the readable data")
+	ErrIncompleteRestore = errors.New("a restore into this directory was interrupted; run it again")
+	ErrMissing           = errors.New("no store found")
 	ErrFull              = errors.New("the disk is full; free some space first")
-	ErrStuck             = errors.New("the disk is stuck")
+	ErrStuck             = errors.New("the disk is not responding")
 )
 
-// A directory is a store when it contains identityFile. While a store is being created,
-// the directory contains creationMarker instead; its other files are then incomplete,
-// contain no acknowledged data, and may be deleted. So a store that has lost its data
-// is not mistaken for a new one, and an incomplete one is not reported as damaged.
+// A directory is a store if it contains identityFile. During creation it contains creationMarker instead,
+// which means that its other files hold no acknowledged data and may be deleted. The two files distinguish
+// a store that has lost its data from a store that was never completed.
 const (
 	identityFile   = "KITH"
 	creationMarker = "KITH.birth"
 )
 
-// TempSuffix is added to the names of these files, and of a directory into which a
-// store is copied, until they are complete and durable.
+// TempSuffix is appended to the name of an identity file or a copied store's directory until it is
+// complete and durable.
 const TempSuffix = ".draft"
 
-// maxIdentityBytes bounds how much of an identity file is read. It has 200 bytes, and
-// 40 for each manifest and log, of which there are about ten.
+// maxIdentityBytes limits how much of an identity file is read. A typical file is 200 bytes, plus 40 for
+// each of about ten manifest and WAL files.
 const maxIdentityBytes = 64 << 10
 
 // directory is a locked directory that is a store or may become one.
@@ -88,8 +87,8 @@ func openDir(cfg *Config) (*directory, error) {
 	return dir, nil
 }
 
-// checkIncompleteRestore refuses to create a store where an interrupted copy was to be, or inside a
-// parent directory that was to be created with it.
+// checkIncompleteRestore returns ErrIncompleteRestore if an interrupted copy left a temporary directory
+// for cfg.Dir or its parent. This prevents an empty store from being created in place of the copy.
 func checkIncompleteRestore(cfg *Config, disk vfs.FS) error {
 	if _, err := disk.Stat(disk.PathJoin(cfg.Dir, identityFile)); err == nil || cfg.MustExist {
 		return nil
@@ -97,7 +96,7 @@ func checkIncompleteRestore(cfg *Config, disk vfs.FS) error {
 	dir := disk.PathJoin(cfg.Dir)
 	for _, draft := range []string{dir + TempSuffix, disk.PathDir(dir) + TempSuffix} {
 		if _, err := disk.Stat(draft); err == nil {
-			return fmt.Errorf("%w, or delete what is left of it: %s", ErrIncompleteRestore, draft)
+			return fmt.Errorf("%w, or delete the incomplete copy in %s", ErrIncompleteRestore, draft)
 		}
 	}
 	return nil
@@ -114,7 +113,7 @@ func makeDir(cfg *Config, disk vfs.FS) error {
 		}
 		cfg.Dir = abs
 	}
-	var parents []string // of the missing directories; the nearest comes first
+	var parents []string // parents of the missing directories, innermost first
 	for path := cfg.Dir; ; path = disk.PathDir(path) {
 		_, err := disk.Stat(path)
 		if err == nil || path == disk.PathDir(path) {
@@ -146,8 +145,7 @@ func makeDir(cfg *Config, disk vfs.FS) error {
 	return nil
 }
 
-// A locker locks directories. A read-only store on a read-only file system, where
-// backups often are, needs no lock.
+// locker skips locking for a read-only store on a read-only file system, where backups are often kept.
 type locker struct {
 	vfs.FS
 	readOnly bool
@@ -161,9 +159,8 @@ func (l locker) Lock(name string) (io.Closer, error) {
 	return lock, err
 }
 
-// explainLock distinguishes a lock that another process holds from a lock file that
-// cannot be created. A failed lock is a bare error number of fcntl; a failed creation
-// contains the path.
+// explainLock returns ErrInUse if the lock is already held. A held lock yields a bare errno from fcntl,
+// whereas a failure to create the lock file yields a PathError.
 func explainLock(err error) error {
 	var path *fs.PathError
 	held := errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) ||
@@ -176,7 +173,7 @@ func explainLock(err error) error {
 
 // inspect reads the identity, or starts to create a new store if there is none.
 func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
-	if !cfg.ReadOnly { // A read-only store keeps what it replays in memory.
+	if !cfg.ReadOnly { // A read-only store replays its WAL in memory, so it needs no space.
 		if err := checkSpace(cfg, disk); err != nil {
 			return err
 		}
@@ -191,7 +188,7 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 		}
 		if dir.found.copied && dir.found.incarnation != 0 && !cfg.ReadOnly {
 			if !cfg.scratch { // The copy may be older than what clients have already received.
-				cfg.Logger.Warn("the store was copied or restored from a copy: clients have to synchronize again", "dir", cfg.Dir)
+				cfg.Logger.Warn("store was copied or restored; clients must resync", "dir", cfg.Dir)
 			}
 			dir.found.incarnation = 0
 		}
@@ -204,9 +201,8 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 	return beginCreation(cfg, disk)
 }
 
-// beginCreation marks the directory as a store that is being created. It then deletes what an
-// interrupted attempt has left, because Pebble may not be able to open its own
-// incomplete files.
+// beginCreation writes the creation marker and deletes any leftovers from an interrupted attempt, because
+// Pebble may be unable to open its own incomplete files.
 func beginCreation(cfg *Config, disk vfs.FS) error {
 	if err := writeIdentity(disk, cfg.Dir, creationMarker, identity{format: FormatVersion}); err != nil {
 		return err
@@ -226,8 +222,8 @@ func beginCreation(cfg *Config, disk vfs.FS) error {
 	return syncDir(disk, cfg.Dir)
 }
 
-// isStore reports whether the directory is a store. It returns an error if it is
-// neither a store nor may become one.
+// isStore reports whether the directory contains a store. It returns an error if there is no store and
+// creating one is not allowed.
 func isStore(cfg *Config, disk vfs.FS) (bool, error) {
 	names, err := disk.List(cfg.Dir)
 	switch {
@@ -248,16 +244,15 @@ func isStore(cfg *Config, disk vfs.FS) (bool, error) {
 	return false, nil
 }
 
-// allowedInNewStore reports whether a file may be in a directory before it is a store: the lock, the
-// files that this package writes, and lost+found, which the root of a file system has.
+// allowedInNewStore reports whether a file may already exist in the directory of a new store. This covers
+// the lock file, this package's own files, and a mount point's lost+found.
 func allowedInNewStore(name string) bool {
 	return name == "LOCK" || name == "lost+found" || name == creationMarker || name == reserveFile ||
 		name == creationMarker+TempSuffix || name == identityFile+TempSuffix
 }
 
-// checkSpace refuses to open a store on a full disk, where Pebble would retry to flush
-// the replayed logs forever. If there is not enough space, it first deletes the
-// reserve.
+// checkSpace returns ErrFull if there is too little space to open the store, even after deleting the
+// reserve file. On a full disk, Pebble would retry flushing the replayed WAL forever.
 func checkSpace(cfg *Config, disk vfs.FS) error {
 	for _, last := range []bool{false, true} {
 		usage, err := disk.GetDiskUsage(cfg.Dir)
@@ -265,14 +260,14 @@ func checkSpace(cfg *Config, disk vfs.FS) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("measure the disk: %w", err)
+			return fmt.Errorf("check free disk space: %w", err)
 		}
 		need := cfg.openingBytes()
 		if usage.AvailBytes >= need {
 			return nil
 		}
 		if last {
-			return fmt.Errorf("%w: %d bytes are free, opening needs %d", ErrFull, usage.AvailBytes, need)
+			return fmt.Errorf("%w: %d bytes are free, but opening the store requires %d", ErrFull, usage.AvailBytes, need)
 		}
 		if err := remove(disk, disk.PathJoin(cfg.Dir, reserveFile)); err != nil {
 			return err
@@ -281,9 +276,8 @@ func checkSpace(cfg *Config, disk vfs.FS) error {
 	return nil
 }
 
-// finishIdentity completes the identity when everything else is durable. A new store gets its
-// secret and its incarnation here, and a store made from a checkpoint its new
-// incarnation.
+// finishIdentity writes the identity file once all other files are durable. It generates the secret for a
+// new store, and an incarnation for a new or restored store.
 func (d *DB) finishIdentity() error {
 	if err := d.files.randomizeIdentity(d.cfg.Random); err != nil {
 		return err
@@ -294,20 +288,20 @@ func (d *DB) finishIdentity() error {
 	return remove(d.cfg.disk(), d.cfg.disk().PathJoin(d.cfg.Dir, creationMarker))
 }
 
-// randomizeIdentity chooses the random values that the identity does not have yet.
+// randomizeIdentity generates the secret and the incarnation if they are not set.
 func (f *trackingFS) randomizeIdentity(random io.Reader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	id := &f.id
 	if id.secret == ([secretBytes]byte{}) {
 		if _, err := io.ReadFull(random, id.secret[:]); err != nil {
-			return fmt.Errorf("draw a secret: %w", err)
+			return fmt.Errorf("generate a secret: %w", err)
 		}
 	}
 	if id.incarnation == 0 {
 		var b [8]byte
 		if _, err := io.ReadFull(random, b[:]); err != nil {
-			return fmt.Errorf("draw an incarnation: %w", err)
+			return fmt.Errorf("generate an incarnation: %w", err)
 		}
 		id.incarnation = max(1, binary.LittleEndian.Uint64(b[:]))
 	}
@@ -337,18 +331,18 @@ func remove(disk vfs.FS, path string) error {
 // lines between them.
 type identity struct {
 	format      uint64
-	incarnation uint64 // 0 means that the next Open chooses one
+	incarnation uint64 // zero until the next Open generates one
 	secret      [secretBytes]byte
 	place       fileID
-	copied      bool           // the file was not found where it was written; this is not stored
-	files       []syncedPrefix // how much of each manifest and log is durable
+	copied      bool           // the file is not at its recorded place; not persisted
+	files       []syncedPrefix // durable prefix of each manifest and WAL file
 }
 
-// secretBytes makes the secret impossible to guess.
+// secretBytes is the length of the store's random secret.
 const secretBytes = 32
 
-// mark returns the bytes with which the store's groups begin in logs. It is a hash, so
-// that old logs do not reveal the secret.
+// mark returns the marker that starts a group's WAL record. It is a hash, so that old WAL files do not
+// reveal the secret.
 func (id *identity) mark() []byte {
 	sum := sha256.Sum256(append([]byte("mark of groups "), id.secret[:]...))
 	return sum[:16]
@@ -358,7 +352,7 @@ func (id *identity) mark() []byte {
 // detected. The zero value means unknown.
 type fileID struct{ dir, file uint64 }
 
-// fileIDOf returns the place of an open file.
+// fileIDOf returns the fileID of the open file f in dir.
 func fileIDOf(disk vfs.FS, dir string, f vfs.File) (p fileID, err error) {
 	d, err := disk.OpenDir(dir)
 	if err != nil {
@@ -371,10 +365,9 @@ func fileIDOf(disk vfs.FS, dir string, f vfs.File) (p fileID, err error) {
 	return p, errors.Join(err, d.Close())
 }
 
-// birthTime distinguishes a file from all others, and from its copies, by its creation
-// time, which no program can set. If the file system does not record that, birth
-// returns the inode number. That is less reliable: a copy that replaces a deleted
-// directory often gets the same inodes.
+// birthTime returns a file's creation time, which cannot be set and so distinguishes the file from its
+// copies. If the file system does not record creation times, it returns the inode number. That is less
+// reliable, because a copy that replaces a deleted directory often reuses its inodes.
 func birthTime(f vfs.File) (uint64, error) {
 	var x unix.Statx_t
 	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &x) == nil && x.Mask&unix.STATX_BTIME != 0 {
@@ -401,19 +394,19 @@ func (id *identity) encode() []byte {
 	return fmt.Appendf(b, "crc32c %08x\n", crc32.Checksum(b, castagnoli))
 }
 
-// parseIdentity checks the checksum first, so that a flipped bit is reported as damage
-// and not as another version.
+// parseIdentity decodes an identity file. It verifies the checksum first, so that a flipped bit is
+// reported as corruption and not as a version mismatch.
 func parseIdentity(b []byte) (id identity, err error) {
 	cut := bytes.LastIndex(b, []byte("crc32c "))
 	if cut < 0 || string(b[cut:]) != fmt.Sprintf("crc32c %08x\n", crc32.Checksum(b[:cut], castagnoli)) {
-		return id, fmt.Errorf("%w: the file %s has a wrong checksum", ErrDamaged, identityFile)
+		return id, fmt.Errorf("%w: the %s file has a checksum mismatch", ErrDamaged, identityFile)
 	}
 	in := bytes.NewReader(b[:cut])
 	if _, err := fmt.Fscanf(in, "kith store\nformat %d\n", &id.format); err != nil {
-		return id, fmt.Errorf("%w: the file %s is not an identity: %w", ErrDamaged, identityFile, err)
+		return id, fmt.Errorf("%w: cannot parse the %s file: %w", ErrDamaged, identityFile, err)
 	}
 	if id.format != FormatVersion {
-		return id, fmt.Errorf("%w: the store has format %d, this program reads format %d", ErrVersion, id.format, FormatVersion)
+		return id, fmt.Errorf("%w: the store has format %d, but this version requires format %d", ErrVersion, id.format, FormatVersion)
 	}
 	secret := []byte(nil)
 	_, err = fmt.Fscanf(in, "incarnation %x\nsecret %x\nplace %d %d\n", &id.incarnation, &secret, &id.place.dir, &id.place.file)
@@ -423,7 +416,7 @@ func parseIdentity(b []byte) (id identity, err error) {
 		id.files = append(id.files, f)
 	}
 	if err != nil {
-		return id, fmt.Errorf("%w: the file %s is intact, but has a format that this program does not know: %w", ErrVersion, identityFile, err)
+		return id, fmt.Errorf("%w: the %s file is intact but has an unknown format: %w", ErrVersion, identityFile, err)
 	}
 	return id, nil
 }
@@ -459,8 +452,7 @@ func readIdentity(disk vfs.FS, path string) (identity, error) {
 	return id, err
 }
 
-// writeIdentity durably replaces a file of dir by id. Readers always see a complete
-// file, the old or the new one.
+// writeIdentity atomically and durably writes id to the named file in dir.
 func writeIdentity(disk vfs.FS, dir, name string, id identity) error {
 	path := disk.PathJoin(dir, name)
 	f, err := disk.Create(path+TempSuffix, vfs.WriteCategoryUnspecified)

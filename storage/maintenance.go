@@ -8,13 +8,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// maintenanceInterval is how often the workers run. A disk that writes 500 MB/s fills the default
-// MinFreeBytes within one tick.
+// maintenanceInterval is how often the background workers run. It is short because a disk that writes 500
+// MB/s quickly uses up the MinFreeBytes margin.
 const maintenanceInterval = time.Second
 
-// monitor ends the process if a commit takes too long, because a full disk can block a
-// commit forever without an error. It uses neither the disk nor Pebble, so that it
-// cannot block itself.
+// monitor is a watchdog that reports a fault if a commit takes too long, because a full disk can block a
+// commit forever without an error. It never touches the disk or Pebble, so it cannot be blocked by the
+// same stall.
 func (d *DB) monitor() {
 	clock := time.NewTicker(maintenanceInterval)
 	defer clock.Stop()
@@ -28,30 +28,29 @@ func (d *DB) monitor() {
 	}
 }
 
-// checkCommit reports a fault if the current commit has taken too long at the time now.
+// checkCommit reports a fault if the current commit has exceeded CommitTimeout. now is relative to
+// d.opened.
 func (d *DB) checkCommit(now time.Duration) {
 	began := time.Duration(d.commitBegan.Load())
 	if began == 0 || now-began <= d.cfg.CommitTimeout {
 		return
 	}
-	_ = d.fail(fmt.Errorf("%w: a commit has not ended for %v", ErrStuck, now-began)) // fail has called Config.Fatal
+	_ = d.fail(fmt.Errorf("%w: a commit has been running for %v", ErrStuck, now-began)) // fail has called Config.Fatal
 }
 
-// maintain measures the free disk space, starts waiting compactions, and renews the
-// anchor.
+// maintain periodically measures free disk space, starts pending compactions, and renews the anchor
+// snapshot.
 //
-// The anchor is a snapshot that is never read and is nearly always the oldest one.
-// Whenever Pebble's oldest snapshot is closed, Pebble looks for a compaction, and first
-// waits until a write to its manifest has finished. With the anchor this happens here,
-// once a second, and not in the committer at each commit. That saves the committer a
-// part of its time (1.4 → 0.6 µs and 9 → 1 allocations a commit) and the wait for a
-// flush's fsync. The anchor only keeps the rows that were overwritten within the last
+// The anchor is never read; it exists to be Pebble's oldest snapshot. Closing the oldest snapshot makes
+// Pebble wait for any manifest write and then look for a compaction. The anchor moves that work from every
+// commit to this goroutine. This cuts the cost per commit from 1.4 to 0.6 µs and from 9 allocations to 1,
+// and keeps commits from waiting for a flush's fsync. The anchor pins only rows overwritten in the last
 // second.
 func (d *DB) maintain() {
 	anchor := newView(d)
 	defer func() {
 		if err := anchor.drop(); err != nil {
-			d.log.Error("a snapshot could not be closed", "err", err)
+			d.log.Error("failed to close snapshot", "err", err)
 		}
 	}()
 	clock := time.NewTicker(maintenanceInterval)
@@ -67,15 +66,14 @@ func (d *DB) maintain() {
 			last := anchor
 			anchor = newView(d)
 			if err := last.drop(); err != nil {
-				d.log.Error("a snapshot could not be closed", "err", err)
+				d.log.Error("failed to close snapshot", "err", err)
 			}
 		}
 	}
 }
 
-// recordLogLength writes the durable length of the newest log to the identity once a second, so
-// that Open detects a log that has lost its end. A failure is not a fault: the previous record
-// stays valid.
+// recordLogLength writes the newest WAL's durable length to the identity file once a second, so that Open
+// can detect truncation. A failure is not fatal, because the previously recorded length remains valid.
 func (d *DB) recordLogLength() {
 	clock := time.NewTicker(maintenanceInterval)
 	defer clock.Stop()
@@ -88,7 +86,7 @@ func (d *DB) recordLogLength() {
 		case <-clock.C:
 			err := d.files.writeIfDirty()
 			if err != nil && !failing {
-				d.log.Error("the length of the write-ahead log cannot be recorded; retrying every second", "err", err)
+				d.log.Error("failed to record the write-ahead log's length; retrying every second", "err", err)
 			}
 			failing = err != nil
 		}
@@ -111,13 +109,13 @@ func (d *DB) measureDisk() {
 		return
 	}
 	if err != nil {
-		d.log.Error("the free disk space cannot be measured", "err", err)
+		d.log.Error("failed to check free disk space", "err", err)
 		return
 	}
 	d.freeBytes.Store(usage.AvailBytes)
 	low := usage.AvailBytes < d.cfg.MinFreeBytes
 	if d.low.Swap(low) != low {
-		d.log.Warn("the free disk space has crossed the configured minimum", "low", low,
+		d.log.Warn("free disk space crossed the configured minimum", "low", low,
 			"free_bytes", usage.AvailBytes, "minimum_bytes", d.cfg.MinFreeBytes)
 	}
 }

@@ -29,24 +29,24 @@ func newMetrics() *metrics {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_storage_" + name, Help: help})
 	}
 	return &metrics{
-		commits: counter("commits_total", "Groups committed durably."),
+		commits: counter("commits_total", "Completed group commits."),
 		rows: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_storage_group_rows", Help: "Rows written per group.",
+			Name: "kith_storage_group_rows", Help: "Rows written per group commit.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 14), // 1 to 8192
 		}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_storage_commit_seconds", Help: "Time until a group was durable.",
+			Name: "kith_storage_commit_seconds", Help: "Duration of group commits.",
 			Buckets: prometheus.ExponentialBuckets(50e-6, 2, 18), // 50 µs to 6.5 s
 		}),
-		stalls: counter("write_stalls_total", "How often writes had to wait for flushes or compactions."),
+		stalls: counter("write_stalls_total", "Write stalls caused by pending flushes or compactions."),
 		stalled: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_storage_write_stalled", Help: "1 while writes wait for flushes or compactions.",
+			Name: "kith_storage_write_stalled", Help: "1 while writes are stalled by pending flushes or compactions.",
 		}),
 		slow:             counter("disk_slow_total", "Disk operations that took at least 5 seconds."),
-		lowSpace:         counter("low_space_events_total", "How often Pebble reported low disk space."),
+		lowSpace:         counter("low_space_events_total", "Low disk space events reported by Pebble."),
 		backgroundErrors: counter("background_errors_total", "Flushes and compactions that failed."),
-		corruptions:      counter("corruptions_total", "Damaged blocks that were read."),
-		misuses:          counter("misuses_total", "How often Pebble reported a possible misuse of its API."),
+		corruptions:      counter("corruptions_total", "Reads of corrupted blocks."),
+		misuses:          counter("misuses_total", "Possible API misuses reported by Pebble."),
 	}
 }
 
@@ -72,22 +72,22 @@ func (d *DB) listener() *pebble.EventListener {
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
 			d.metrics.stalls.Inc()
 			d.metrics.stalled.Set(1)
-			d.log.Warn("writes have to wait for flushes or compactions", "reason", info.Reason)
+			d.log.Warn("write stall; waiting for flushes or compactions", "reason", info.Reason)
 		},
 		WriteStallEnd: func() { d.metrics.stalled.Set(0) },
 		DiskSlow: func(info pebble.DiskSlowInfo) {
 			// This runs on the goroutine that monitors the disk, which must not block.
 			// So the log line is written by another goroutine.
 			d.metrics.slow.Inc()
-			go d.log.Warn("the disk is slow", slog.Duration("for", info.Duration), slog.String("file", info.Path))
+			go d.log.Warn("slow disk operation", slog.Duration("for", info.Duration), slog.String("file", info.Path))
 		},
 		LowDiskSpace: func(info pebble.LowDiskSpaceInfo) {
 			d.metrics.lowSpace.Inc()
-			d.log.Warn("the disk has little free space", "free_bytes", info.AvailBytes, "below_percent", info.PercentThreshold)
+			d.log.Warn("low disk space", "free_bytes", info.AvailBytes, "below_percent", info.PercentThreshold)
 		},
 		PossibleAPIMisuse: func(info pebble.PossibleAPIMisuseInfo) {
 			d.metrics.misuses.Inc()
-			d.log.Error("Pebble reports a possible misuse of its API", "kind", info.Kind.String())
+			d.log.Error("possible misuse of the Pebble API", "kind", info.Kind.String())
 		},
 	}
 }
@@ -109,28 +109,28 @@ func count(name, help string, of func(*pebble.Metrics) float64) pebbleMetric {
 
 var pebbleMetrics = []pebbleMetric{
 	count("flushes_total", "Memtables flushed.", func(m *pebble.Metrics) float64 { return float64(m.Flush.Count) }),
-	count("compactions_total", "Compactions done.", func(m *pebble.Metrics) float64 { return float64(m.Compact.Count) }),
+	count("compactions_total", "Completed compactions.", func(m *pebble.Metrics) float64 { return float64(m.Compact.Count) }),
 	count("compaction_seconds_total", "Time spent in compactions.", func(m *pebble.Metrics) float64 { return m.Compact.Duration.Seconds() }),
-	count("wal_written_bytes_total", "Bytes written to the log.", func(m *pebble.Metrics) float64 { return float64(m.WAL.BytesWritten) }),
-	count("cache_hits_total", "Blocks found in the cache.", func(m *pebble.Metrics) float64 { return float64(m.BlockCache.Hits) }),
-	count("cache_misses_total", "Blocks read from files.", func(m *pebble.Metrics) float64 { return float64(m.BlockCache.Misses) }),
+	count("wal_written_bytes_total", "Bytes written to the write-ahead log.", func(m *pebble.Metrics) float64 { return float64(m.WAL.BytesWritten) }),
+	count("cache_hits_total", "Block cache hits.", func(m *pebble.Metrics) float64 { return float64(m.BlockCache.Hits) }),
+	count("cache_misses_total", "Block cache misses.", func(m *pebble.Metrics) float64 { return float64(m.BlockCache.Misses) }),
 	gauge("cache_bytes", "Memory used by the block cache.", func(m *pebble.Metrics) float64 { return float64(m.BlockCache.Size) }),
 	gauge("memtable_bytes", "Memory used by the memtables.", func(m *pebble.Metrics) float64 { return float64(m.MemTable.Size + m.MemTable.ZombieSize) }),
 	gauge("compaction_debt_bytes", "Bytes that are waiting to be compacted.", func(m *pebble.Metrics) float64 { return float64(m.Compact.EstimatedDebt) }),
-	gauge("read_amplification", "Tables that a lookup may have to read.", func(m *pebble.Metrics) float64 { return float64(m.ReadAmp()) }),
+	gauge("read_amplification", "SSTables that a lookup may have to read.", func(m *pebble.Metrics) float64 { return float64(m.ReadAmp()) }),
 	gauge("tombstones", "Deletions that compactions have not removed yet.", func(m *pebble.Metrics) float64 { return float64(m.Keys.TombstoneCount) }),
-	gauge("snapshots", "Open snapshots; one of them is always open.", func(m *pebble.Metrics) float64 { return float64(m.Snapshots.Count) }),
+	gauge("snapshots", "Open Pebble snapshots. At least one is always open.", func(m *pebble.Metrics) float64 { return float64(m.Snapshots.Count) }),
 	gauge("disk_bytes", "Disk space used by the store.", func(m *pebble.Metrics) float64 {
-		return float64(m.DiskSpaceUsage() + max(m.WAL.Size, m.WAL.PhysicalSize) - m.WAL.PhysicalSize) // Pebble leaves out the growth of the open log.
+		return float64(m.DiskSpaceUsage() + max(m.WAL.Size, m.WAL.PhysicalSize) - m.WAL.PhysicalSize) // Pebble omits the growth of the active WAL.
 	}),
 }
 
 var (
-	fsyncDesc   = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of fsyncs of the store's log, and of the cluster's.", nil, nil)
-	runningDesc = prometheus.NewDesc("kith_storage_commit_running_seconds", "For how long the current commit has been running; 0: none is.", nil, nil)
-	freeDesc    = prometheus.NewDesc("kith_storage_free_bytes", "Free space of the disk.", nil, nil)
-	badDesc     = prometheus.NewDesc("kith_storage_damaged_files", "Files that are known to be damaged.", nil, nil)
-	lowDesc     = prometheus.NewDesc("kith_storage_low_space", "1 while less disk space is free than the configured minimum.", nil, nil)
+	fsyncDesc   = prometheus.NewDesc("kith_storage_wal_fsync_seconds", "Duration of write-ahead log fsyncs, including fsyncs of the Raft log.", nil, nil)
+	runningDesc = prometheus.NewDesc("kith_storage_commit_running_seconds", "Time that the current commit has been running, or 0 if idle.", nil, nil)
+	freeDesc    = prometheus.NewDesc("kith_storage_free_bytes", "Free space on the store's disk.", nil, nil)
+	badDesc     = prometheus.NewDesc("kith_storage_damaged_files", "Files known to be corrupted.", nil, nil)
+	lowDesc     = prometheus.NewDesc("kith_storage_low_space", "1 while free disk space is below the configured minimum.", nil, nil)
 )
 
 // Collector returns the store's metrics. Their names begin with kith_storage_.
@@ -194,7 +194,8 @@ func (d *DB) pebbleMetrics() *pebble.Metrics {
 	return d.db.Metrics()
 }
 
-// CountFsyncsOf adds the fsyncs of another store to the metric of this one. In a cluster, commits wait for those of its log.
+// CountFsyncsOf includes another store's fsyncs in this store's fsync metric. Clusters use it for the Raft
+// log, whose fsyncs determine commit latency.
 func (d *DB) CountFsyncsOf(front *DB) { d.raftLog.Store(front) }
 
 func (d *DB) fsyncTimes(own *pebble.Metrics) []prometheus.Histogram {
@@ -207,7 +208,7 @@ func (d *DB) fsyncTimes(own *pebble.Metrics) []prometheus.Histogram {
 	return all
 }
 
-// fsyncs adds up Pebble's histograms, which have no name and count nanoseconds, to a metric of this package.
+// fsyncs merges Pebble's unnamed fsync histograms into one metric, converting nanoseconds to seconds.
 func fsyncs(all ...prometheus.Histogram) prometheus.Metric {
 	count, sum, buckets := uint64(0), 0.0, map[float64]uint64{}
 	for _, h := range all {

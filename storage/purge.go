@@ -15,42 +15,43 @@ import (
 	"kith/actors/entity"
 )
 
-// Pebble deletes a row by writing a note, and drops the old bytes only when a compaction happens to
-// meet both. Even a compaction of everything leaves them in four places: in tables that were written
-// while a snapshot still showed the row, in logs that wait to be reused, in tables that an idle
-// iterator has open, and, of keys, in manifests, which have the first and last key of each table
-// that there ever was.
+// Pebble deletes a row by writing a tombstone, and drops the old value only when a compaction merges the
+// two. Even after a full compaction, deleted data can remain in:
+//   - SSTables written while a snapshot still pinned the row
+//   - WAL files waiting to be recycled
+//   - obsolete SSTables held open by an idle iterator
+//   - manifests, which record the first and last key of every past SSTable
 
 const (
-	// chunkBytes is how much of the store is compacted at once. The disk needs room for as much again,
-	// and other compactions of these tables wait. 256 MiB: some seconds, and a quarter of the usual
-	// MinFreeBytes.
+	// chunkBytes is how much of the store Purge compacts at a time. A chunk needs the same amount of free
+	// space and blocks other compactions of its SSTables. 256 MiB takes a few seconds and is a quarter of
+	// the usual MinFreeBytes.
 	chunkBytes = 256 << 20
 	// chunksPerFreeSpace limits a chunk to a quarter of the free space, because a compaction also
 	// rewrites the tables that overlap the chunk's ends.
 	chunksPerFreeSpace = 4
-	// purgePoll is how often a purge looks whether it can go on.
+	// purgePoll is the polling interval for the waits in Purge.
 	purgePoll = 20 * time.Millisecond
 )
 
 // viewEpoch counts the open views created during one period, so that Purge can wait for them.
 type viewEpoch struct{ views atomic.Int64 }
 
-// Purge returns nil when no file of the store has anything that was deleted or overwritten before
-// the call. It rewrites all tables in whose range something was written since the last purge, which in a
-// store in use is nearly all. Commits and reads go on meanwhile.
+// Purge removes all data that was deleted or overwritten before the call from the store's files. It
+// rewrites every SSTable whose key range has been written to since the last purge, which in an active
+// store is nearly all of them. Commits and reads continue during the purge.
 //
-// It also runs on a nearly full disk, in smaller chunks. It returns ErrFull if the live rows of
-// one chunk do not fit.
+// On a nearly full disk, Purge uses smaller chunks. It returns ErrFull if the live rows of one chunk do
+// not fit.
 //
-// One goroutine at a time may call it, and it must have returned before Close.
+// Purge must not be called concurrently with itself or with Close.
 func (d *DB) Purge(ctx context.Context) error {
 	switch {
 	case d.cfg.ReadOnly:
 		return ErrReadOnly
-	case d.purgeSpace() < d.cfg.MemTableBytes: // A flush that does not fit would be a fault.
+	case d.purgeSpace() < d.cfg.MemTableBytes: // Running out of space during a flush would be fatal.
 		return fmt.Errorf("storage: purge: %w", ErrFull)
-	case len(d.Damaged()) > 0: // Its flushes would pile up above the damage, until Pebble stops all writes.
+	case len(d.Damaged()) > 0: // Flushed SSTables could not be compacted, and would eventually stall writes.
 		return fmt.Errorf("storage: purge: %w", ErrDamaged)
 	}
 	d.purging.Store(true)
@@ -80,8 +81,8 @@ func (d *DB) purgeSpace() int64 {
 	return space
 }
 
-// checkPurgeSpace returns ErrFull if a purge is running and may not write so many more bytes.
-// Compactions are checked as they write, because the size of their output is not known before.
+// checkPurgeSpace returns ErrFull if a purge is running and a write of the given size would exceed
+// purgeSpace. Each write is checked, because a compaction's output size is not known in advance.
 func (d *DB) checkPurgeSpace(bytes int) error {
 	if d.purging.Load() && d.purgeSpace() < int64(bytes) {
 		return ErrFull
@@ -89,7 +90,7 @@ func (d *DB) checkPurgeSpace(bytes int) error {
 	return nil
 }
 
-// waitForViews waits until all views that are open now are closed.
+// waitForViews waits until all currently open views are closed.
 func (d *DB) waitForViews(ctx context.Context) error {
 	d.committing.Lock()
 	old := d.epoch.Swap(&viewEpoch{})
@@ -101,8 +102,8 @@ func (d *DB) waitForViews(ctx context.Context) error {
 	return d.await(ctx, func() (bool, error) { return old.views.Load() == 0, nil })
 }
 
-// flush writes the memtable to a table, and waits for a moment without compactions: one that began
-// earlier keeps rows for views that are closed by now.
+// flush flushes the memtable and waits until no compaction is running. A compaction that started earlier
+// may still retain rows for views that have since been closed.
 func (d *DB) flush(ctx context.Context) error {
 	if err := d.flushed(ctx); err != nil {
 		return err
@@ -125,8 +126,8 @@ func (d *DB) flushed(ctx context.Context) error {
 	}
 }
 
-// touchStale touches each table that has deletions or old versions of rows. Otherwise Pebble may
-// leave it as it is, because nothing lies above it.
+// touchStale rewrites one key in each SSTable that contains tombstones or old row versions. Otherwise
+// Pebble could skip the SSTable, because no higher level overlaps it.
 func (d *DB) touchStale(ctx context.Context) (err error) {
 	levels, err := d.db.SSTables(pebble.WithProperties())
 	for _, t := range slices.Concat(levels...) {
@@ -137,7 +138,7 @@ func (d *DB) touchStale(ctx context.Context) (err error) {
 	return err
 }
 
-// touch writes a row again as it is, or deletes it again.
+// touch rewrites a key with its current value, or writes a tombstone if the key does not exist.
 func (d *DB) touch(key []byte) error {
 	d.committing.Lock()
 	defer d.committing.Unlock()
@@ -148,7 +149,7 @@ func (d *DB) touch(key []byte) error {
 	return d.commit([]entity.Write{{Key: key, Val: val}})
 }
 
-// compactAll moves all rows to the last level, chunk by chunk.
+// compactAll compacts all rows into the bottom level, one chunk at a time.
 func (d *DB) compactAll(ctx context.Context) error {
 	if err := d.flushed(ctx); err != nil {
 		return err
@@ -165,7 +166,7 @@ func (d *DB) compactAll(ctx context.Context) error {
 	return err
 }
 
-// chunkBounds returns ascending keys that enclose all tables, with about so many bytes between two of them.
+// chunkBounds returns ascending keys that split the SSTables into ranges of about limit bytes.
 func chunkBounds(tables []pebble.SSTableInfo, limit uint64) (bounds [][]byte) {
 	slices.SortFunc(tables, func(a, b pebble.SSTableInfo) int { return bytes.Compare(a.Largest.UserKey, b.Largest.UserKey) })
 	bounds = [][]byte{{}}
@@ -179,17 +180,17 @@ func chunkBounds(tables []pebble.SSTableInfo, limit uint64) (bounds [][]byte) {
 	return bounds
 }
 
-// lastKey is behind all rows, so that to touch it rewrites no table.
+// lastKey sorts after all rows, so writing it never causes an SSTable to be rewritten.
 var lastKey = bytes.Repeat([]byte{0xFF}, keyBytes)
 
-// waitForObsoleteFiles waits until all logs and manifests that there are now, and all tables that are not needed, are
-// deleted. Pebble has no call for that: it deletes them after some flushes. The commit before each
-// flush also ends the view with its idle iterators.
+// waitForObsoleteFiles waits until all current WAL files and manifests, and all obsolete SSTables, are
+// deleted. Pebble has no API for this, but deletes them after a few flushes. The commit before each flush
+// also retires the current view and its idle iterators.
 func (d *DB) waitForObsoleteFiles(ctx context.Context) error {
 	return d.waitForDeletion(ctx, func(string) bool { return true })
 }
 
-// waitForDeletion is waitForObsoleteFiles for the files whose names match.
+// waitForDeletion is like waitForObsoleteFiles, but waits only for files whose names match.
 func (d *DB) waitForDeletion(ctx context.Context, match func(name string) bool) error {
 	old, err := d.cfg.disk().List(d.cfg.Dir)
 	if err != nil {
@@ -201,10 +202,10 @@ func (d *DB) waitForDeletion(ctx context.Context, match func(name string) bool) 
 			return true, err
 		}
 		if !slices.ContainsFunc(old, func(name string) bool { return !isTable(name) }) {
-			return false, d.waitForViews(ctx) // A reader has them open, or they are still being written.
+			return false, d.waitForViews(ctx) // The SSTables are held by a reader or are still being written.
 		}
 		if d.db.Metrics().Levels[0].Sublevels >= l0Compaction {
-			return false, nil // Compactions have to catch up, or more flushes would stop all writes.
+			return false, nil // Let compactions catch up, or more flushes would stall writes.
 		}
 		if err := d.touch(lastKey); err != nil {
 			return false, err
@@ -213,7 +214,7 @@ func (d *DB) waitForDeletion(ctx context.Context, match func(name string) bool) 
 	})
 }
 
-// obsoleteFiles returns those of some files that still exist and are logs, manifests, or tables that are not in use.
+// obsoleteFiles filters names down to the WAL files, manifests and unused SSTables that still exist.
 func (d *DB) obsoleteFiles(names []string) ([]string, error) {
 	there, listErr := d.cfg.disk().List(d.cfg.Dir)
 	levels, err := d.db.SSTables()

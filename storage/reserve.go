@@ -7,13 +7,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// On a full disk nothing can be written, not even the deletions that would free space.
-// So while there is enough space, a store reserves some of it with an empty
-// preallocated file. It deletes this file when the space is needed to open the store or
-// to delete rows.
+// reserveFile is a preallocated ballast file. On a full disk even deletions fail, so the store creates
+// this file while space is available, and removes it when the space is needed to open the store or to
+// delete rows.
 const reserveFile = "KITH.reserve"
 
-// reserveBytes is enough for the content of all logs, which Open writes into tables.
+// reserveBytes returns the size of the reserve file, which is enough for Open to flush all WAL files to
+// SSTables.
 func (c *Config) reserveBytes() int64 { return memTables * c.MemTableBytes }
 
 // openingBytes is how much space must be free to open the store.
@@ -28,12 +28,12 @@ func (d *DB) updateReserve() {
 	case d.cfg.ReadOnly || free == 0 && !there: // free is 0 if it is unknown.
 	case there && free < d.cfg.openingBytes():
 		if err := remove(disk, path); err != nil {
-			d.log.Error("the disk space that was reserved cannot be released", "err", err)
+			d.log.Error("failed to release reserved disk space", "err", err)
 		}
 	case errors.Is(err, fs.ErrNotExist) && !d.noReserve && free >= max(d.cfg.MinFreeBytes, d.cfg.openingBytes())+uint64(d.cfg.reserveBytes()):
 		if err := makeReserve(disk, path, d.cfg.reserveBytes()); err != nil {
 			d.noReserve = true
-			d.log.Warn("no disk space can be reserved for a full disk", "err", errors.Join(err, remove(disk, path)))
+			d.log.Warn("failed to reserve emergency disk space", "err", errors.Join(err, remove(disk, path)))
 		}
 	}
 }

@@ -22,12 +22,12 @@ type SalvageProgress struct {
 // groupBytes is the size of the groups that Salvage commits.
 const groupBytes = 4 << 20
 
-// Salvage copies every readable row of a damaged store into a new store, in a directory
-// that is empty or does not exist. lost is called for each gap, bad for each damaged
-// log. As after Copy, the new store has its own incarnation, and after an interruption
-// no empty store is created in its place.
+// Salvage copies every readable row of a corrupted store into a new store in an empty or new directory. It
+// calls lost for each unreadable range, and bad for each corrupted WAL file. As with Copy, the new store
+// has its own incarnation, and Open rejects an incomplete destination.
 //
-// With older, each gap is filled with the rows that the store would have without its damaged tables.
+// If older is true, Salvage fills each gap from the intact SSTables, which may contain outdated versions
+// of the rows.
 func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, err error), progress func(SalvageProgress)) (done SalvageProgress, err error) {
 	cfg := Config{Dir: from, Salvage: bad, Logger: slog.New(slog.DiscardHandler)}
 	source, err := Open(cfg)
@@ -51,22 +51,22 @@ func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, 
 		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
 			return err
 		}
-		cfg.Salvage, cfg.without = func(string, error) {}, source.Damaged() // The logs are reported already.
+		cfg.Salvage, cfg.without = func(string, error) {}, source.Damaged() // Corrupted WAL files were already reported.
 		return made.fillGaps(cfg, gaps, &done, progress)
 	})
 	return done, err
 }
 
-// fillGaps stores the rows that another store has in some gaps.
+// fillGaps opens the store described by from and copies its rows within the gaps to d.
 func (d *DB) fillGaps(from Config, gaps []Gap, done *SalvageProgress, progress func(SalvageProgress)) error {
 	source, err := Open(from)
 	if err != nil {
 		return err
 	}
 	view := source.View()
-	rows := SkipDamaged(view, func(Gap) {}) // Damage that the first one has hidden is in a gap, too.
+	rows := SkipDamaged(view, func(Gap) {}) // Any further corruption lies within a gap that was already reported.
 	for _, gap := range gaps {
-		if gap.After != nil { // That row is there, and an older one must not replace it.
+		if gap.After != nil { // Skip the boundary row, so that an older version cannot overwrite it.
 			gap.After = append(bytes.Clone(gap.After), 0)
 		}
 		if err == nil {
@@ -76,14 +76,14 @@ func (d *DB) fillGaps(from Config, gaps []Gap, done *SalvageProgress, progress f
 	return errors.Join(err, view.Close(), source.Close())
 }
 
-// emptyTable returns a table without rows.
+// emptyTable returns an empty in-memory SSTable.
 func emptyTable() (vfs.File, error) {
 	var table objstorage.MemObj
 	err := sstable.NewWriter(&table, sstable.WriterOptions{TableFormat: sstable.TableFormatPebblev2}).Close()
 	return vfs.NewMemFile(table.Data()), err
 }
 
-// copyRows stores the rows that a reader has between two keys, and counts them.
+// copyRows copies the rows in [between.After, between.Before) to d and adds them to done.
 func (d *DB) copyRows(rows entity.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
 	var group []entity.Write
 	size := 0

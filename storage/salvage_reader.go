@@ -13,11 +13,11 @@ import (
 // of the store.
 type Gap struct {
 	After, Before []byte
-	File          string // the damaged file
+	File          string // name of the corrupted file
 }
 
-// SkipDamaged returns a reader that skips damaged rows as if they did not exist. lost is
-// called once for each gap that a scan of the whole store finds. One goroutine at a time may read.
+// SkipDamaged returns a reader that treats corrupted rows as missing. A full scan of the store calls lost
+// once for each gap. The reader is not safe for concurrent use.
 func SkipDamaged(v *View, lost func(Gap)) entity.Reader {
 	return &skipReader{view: v, lost: lost}
 }
@@ -25,21 +25,21 @@ func SkipDamaged(v *View, lost func(Gap)) entity.Reader {
 type skipReader struct {
 	view *View
 	lost func(Gap)
-	gaps []measuredGap // measured so far
+	gaps []measuredGap // cache of gaps found so far
 }
 
 // measuredGap maps a key at which reading fails to the next readable row in one direction.
 type measuredGap struct {
 	reverse    bool
-	from, next []byte // next is nil if there is none
+	from, next []byte // next is nil if no readable row follows
 }
 
-// has reports whether a scan that has failed at a key is in the gap.
+// has reports whether a scan that failed at key has run into this gap.
 func (g measuredGap) has(key []byte, reverse bool) bool {
 	switch {
 	case reverse != g.reverse:
 		return false
-	case reverse: // A key of nil is the end of the store.
+	case reverse: // A nil key means the end of the store.
 		return (g.from == nil || key != nil && bytes.Compare(key, g.from) <= 0) && (g.next == nil || key == nil || string(key) > string(g.next)+"\x00")
 	}
 	return bytes.Compare(key, g.from) >= 0 && (g.next == nil || bytes.Compare(key, g.next) < 0)
@@ -49,7 +49,7 @@ func (g measuredGap) has(key []byte, reverse bool) bool {
 func (a *skipReader) Get(key []byte) ([]byte, bool, error) {
 	val, ok, err := a.view.Get(key)
 	if errors.Is(err, errDataCorrupted) {
-		return nil, false, nil // The scan of the whole store reports it.
+		return nil, false, nil // A full scan reports the gap.
 	}
 	return val, ok, err
 }
@@ -87,8 +87,9 @@ func (a *skipReader) Scan(lower, upper []byte, reverse bool, yield func(key, val
 	}
 }
 
-// nextReadable returns the next readable row after the gap at a key, or nil. It measures each gap once:
-// that takes hundreds of reads of the bad block, and at each Pebble looks for a flipped bit.
+// nextReadable returns the first readable key after the gap at key, or nil. Results are cached, because
+// measuring a gap reads the bad block hundreds of times, and Pebble searches for a flipped bit on every
+// read.
 func (a *skipReader) nextReadable(key []byte, reverse bool) ([]byte, error) {
 	if i := slices.IndexFunc(a.gaps, func(g measuredGap) bool { return g.has(key, reverse) }); i >= 0 {
 		return a.gaps[i].next, nil
@@ -100,26 +101,25 @@ func (a *skipReader) nextReadable(key []byte, reverse bool) ([]byte, error) {
 	return next, err
 }
 
-// keyBytes is how many bytes of a key are compared when a gap is measured. The keys of
-// rows begin with an entity, a table and a number, which have 25 bytes.
+// keyBytes is the length of the key prefix used to measure a gap. It covers the entity, table and sequence
+// number, which take 25 bytes.
 const keyBytes = 32
 
-// skip finds the next readable row after a damaged block, which begins at or after the
-// key from. It doubles the distance until a row is readable, then narrows it by
-// bisection.
+// skip finds the next readable row beyond a corrupted block that starts at or after from. It uses an
+// exponential search followed by a binary search.
 func (a *skipReader) skip(from []byte, reverse bool) (next []byte, err error) {
 	start := new(big.Int).SetBytes(append(bytes.Clone(from[:min(len(from), keyBytes)]), make([]byte, keyBytes-min(len(from), keyBytes))...))
 	if from == nil && reverse {
 		start.Lsh(big.NewInt(1), 8*keyBytes)
 	}
-	// try looks at the given distance from the start.
+	// try seeks to the key at the given distance from start.
 	try := func(far *big.Int) (key []byte, readable bool, err error) {
 		at := new(big.Int).Add(start, far)
 		if reverse {
 			at.Sub(start, far)
 		}
 		if at.Sign() < 0 || at.BitLen() > 8*keyBytes {
-			return nil, true, nil // There are no keys that far away.
+			return nil, true, nil // Past the end of the key space.
 		}
 		return a.seek(at.FillBytes(make([]byte, keyBytes)), reverse)
 	}

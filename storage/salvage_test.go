@@ -308,7 +308,7 @@ func TestFault_OnFailedLogCreation(t *testing.T) {
 	child := exec.Command(os.Args[0], "-test.run=^TestFault_OnFailedLogCreation$")
 	child.Env = append(os.Environ(), "KITH_STORAGE_NO_LOG="+filepath.Join(t.TempDir(), "db"))
 	out, _ := child.CombinedOutput() // The exit code is checked below.
-	if code := child.ProcessState.ExitCode(); code != ExitFault || bytes.Contains(out, []byte("panic")) || !bytes.Contains(out, []byte("begin a log")) {
+	if code := child.ProcessState.ExitCode(); code != ExitFault || bytes.Contains(out, []byte("panic")) || !bytes.Contains(out, []byte("create a WAL file")) {
 		t.Errorf("the process ended with %d, want %d and a sentence:\n%s", code, ExitFault, out)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"kith/actors/entity"
 )
 
-// A Scratch is a store whose rows can be computed again. So it is never mended: if it cannot be opened, it is
-// thrown away. A disk that fails to store data is still a fault.
+// Scratch is a store for derived data that can be rebuilt. If it cannot be opened, it is discarded instead
+// of repaired. A failed write is still fatal.
 type Scratch struct {
 	cfg  Config
 	from *DB
@@ -27,10 +27,11 @@ type Scratch struct {
 	endPurge context.CancelFunc
 }
 
-// scratchShare says how much less memory a Scratch gets than the store from which it is computed.
+// scratchShare is the ratio of the main store's memory budget to a Scratch's.
 const scratchShare = 8
 
-// OpenScratch opens the store in cfg.Dir, or creates an empty one in its place. Its rows are computed from another store.
+// OpenScratch opens the store in cfg.Dir, replacing it with an empty store if it is unusable. from is the
+// store that its rows are derived from.
 func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	const leastMemTable = 1 << 20
 	cfg.CacheBytes, cfg.MemTableBytes = from.cfg.CacheBytes/scratchShare, max(leastMemTable, from.cfg.MemTableBytes/scratchShare)
@@ -41,24 +42,24 @@ func OpenScratch(cfg Config, from *DB) (*Scratch, error) {
 	if s.db, err = Open(cfg); err == nil || errors.Is(err, ErrInUse) || errors.Is(err, ErrStuck) || errors.Is(err, ErrFull) {
 		return s, err
 	}
-	cfg.Logger.Warn("a store that can be built anew could not be opened, and is thrown away", "error", err)
+	cfg.Logger.Warn("failed to open derived data; discarding and rebuilding it", "error", err)
 	return s, s.create()
 }
 
 // RemoveScratch deletes the files of a Scratch that is not open.
 func RemoveScratch(dir string) error { return emptyDir(vfs.Default, dir) }
 
-// storeFile matches the names that only a store has, or what is left of one.
+// storeFile matches file names that identify a directory as a store, even an incomplete one.
 var storeFile = regexp.MustCompile(`^(KITH|KITH\.birth|[0-9]{6}\.sst|(MANIFEST|OPTIONS)-[0-9]{6,}|marker\.(manifest|format-version)\..*|0[0-9]{5}\.log)$`)
 
-// emptyDir leaves the directory itself, which may be a link to another disk, or the root of one. It does not touch one
-// that has never been a store: a wrong link must not cost the operator their files.
+// emptyDir deletes the contents of dir but keeps dir itself, which may be a symlink or a mount point. It
+// does nothing if dir contains no store files, so that a wrong symlink cannot destroy unrelated data.
 func emptyDir(disk vfs.FS, dir string) error {
 	names, err := disk.List(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !slices.ContainsFunc(names, storeFile.MatchString) {
 		return nil
 	}
-	slices.Sort(names) // The simulation repeats it.
+	slices.Sort(names) // Keeps simulations deterministic.
 	for _, name := range names {
 		if name != "lost+found" {
 			err = errors.Join(err, disk.RemoveAll(disk.PathJoin(dir, name)))
@@ -84,8 +85,8 @@ func (s *Scratch) create() error {
 	return err
 }
 
-// Commit is DB.Commit. It first makes durable what the rows were computed from: a Scratch that a crash leaves ahead of
-// its store has to be built anew.
+// Commit is like DB.Commit, but syncs the source store first. Otherwise a crash could leave the Scratch
+// ahead of its source and force a rebuild.
 func (s *Scratch) Commit(group []entity.Write) error {
 	if len(group) > 0 {
 		if err := s.from.Sync(); err != nil {
@@ -97,7 +98,8 @@ func (s *Scratch) Commit(group []entity.Write) error {
 	return s.db.Commit(group)
 }
 
-// Snapshot is DB.Snapshot. Until it is closed, the same goroutine must call no other method.
+// Snapshot is like DB.Snapshot. The calling goroutine must close the snapshot before it calls any other
+// method of s.
 func (s *Scratch) Snapshot() entity.Snapshot {
 	s.mu.RLock()
 	return scratchView{s.db.Snapshot(), s}
@@ -113,21 +115,22 @@ func (v scratchView) Close() error {
 	return v.Snapshot.Close()
 }
 
-// Damaged reports whether reading has met damage.
+// Damaged reports whether a read has encountered corruption.
 func (s *Scratch) Damaged() bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return len(s.db.Damaged()) > 0
 }
 
-// Bytes returns how much of the disk the store takes.
+// Bytes returns the store's disk usage.
 func (s *Scratch) Bytes() uint64 {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.db.db.Metrics().DiskSpaceUsage()
 }
 
-// Discard deletes all rows, and their files. It waits for open views. An error is a fault: nothing can be read any more.
+// Discard waits for open views to close, and then deletes all rows and their files. An error is fatal,
+// because it leaves the Scratch unreadable.
 func (s *Scratch) Discard() error {
 	s.purging.Lock()
 	defer s.purging.Unlock()
@@ -148,7 +151,7 @@ func (s *Scratch) Discard() error {
 	return err
 }
 
-// Purge is DB.Purge. If the rows are discarded meanwhile, it has nothing more to do.
+// Purge is like DB.Purge, but returns nil early if Discard is called.
 func (s *Scratch) Purge(ctx context.Context) error {
 	own, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -163,7 +166,7 @@ func (s *Scratch) Purge(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Close is DB.Close.
+// Close closes the underlying store. See DB.Close.
 func (s *Scratch) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Send writes a copy of the store for another node of its cluster, as a tar file. Meanwhile it has a checkpoint in dir,
-// which must not exist.
+// Send writes a snapshot of the store as a tar archive, for another node to Receive. It creates a
+// temporary checkpoint in dir, which must not exist.
 func (d *DB) Send(to io.Writer, dir string) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := d.Checkpoint(dir); err != nil {
@@ -26,7 +26,7 @@ func (d *DB) Send(to io.Writer, dir string) (err error) {
 	}
 	buffered := bufio.NewWriterSize(to, tableWriteBytes)
 	out := tar.NewWriter(buffered)
-	// The identity comes last, because it says that all other files are complete.
+	// Send the identity file last, because it marks the snapshot as complete.
 	for _, name := range append(slices.DeleteFunc(names, func(name string) bool { return name == identityFile }), identityFile) {
 		if err := sendFile(out, dir, name); err != nil {
 			return err
@@ -50,8 +50,8 @@ func sendFile(to *tar.Writer, dir, name string) error {
 	return errors.Join(err, f.Close())
 }
 
-// Receive durably stores what Send has written in a new directory. Unlike a backup, the copy has the same history as the
-// original, and so it gets that one's incarnation.
+// Receive durably unpacks a snapshot from Send into a new directory. Pass the sender's incarnation: unlike
+// a restored backup, a replica continues the same history.
 func Receive(from io.Reader, dir string, incarnation uint64) error {
 	if err := makeDir(&Config{Dir: dir}, vfs.Default); err != nil {
 		return err
@@ -60,14 +60,14 @@ func Receive(from io.Reader, dir string, incarnation uint64) error {
 		file, err := in.Next()
 		switch {
 		case err != nil:
-			return fmt.Errorf("receive a copy of the store: %w", err)
+			return fmt.Errorf("receive a snapshot: %w", err)
 		case file.Name != filepath.Base(file.Name) || !filepath.IsLocal(file.Name):
-			return fmt.Errorf("a copy of the store has the file %q", file.Name)
+			return fmt.Errorf("the snapshot contains an invalid file name: %q", file.Name)
 		case file.Name == identityFile:
 			return receiveIdentity(in, dir, incarnation)
 		}
 		if _, err := writeFile(filepath.Join(dir, file.Name), in); err != nil {
-			return fmt.Errorf("receive a copy of the store: %w", err)
+			return fmt.Errorf("receive a snapshot: %w", err)
 		}
 	}
 }
@@ -84,7 +84,8 @@ func receiveIdentity(from io.Reader, dir string, incarnation uint64) error {
 	return errors.Join(syncDir(vfs.Default, dir), writeIdentity(vfs.Default, dir, identityFile, id))
 }
 
-// Reincarnate gives the store a new incarnation, as if it had been restored. Nothing else may use it meanwhile.
+// Reincarnate gives the store a new incarnation, as a restore would. It must not run concurrently with any
+// other use of the store.
 func (d *DB) Reincarnate() error {
 	d.files.mu.Lock()
 	d.files.id.incarnation = 0

@@ -149,7 +149,7 @@ func TestReceive_RejectsPathTraversal(t *testing.T) {
 		if err := errors.Join(out.WriteHeader(&tar.Header{Name: name}), out.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := received(t, stream.Bytes()); err == nil || !strings.Contains(err.Error(), "has the file") {
+		if _, _, err := received(t, stream.Bytes()); err == nil || !strings.Contains(err.Error(), "invalid file name") {
 			t.Errorf("the error for %q is %v, want the name to be refused", name, err)
 		}
 	}

@@ -1,14 +1,11 @@
-// Package storage keeps rows in Pebble. It commits groups of writes atomically and
-// durably, and readers see only what is durable. It does not know what the rows mean.
-//
-//   - A group is one batch and costs one fsync. If Commit returned nil, the whole group
-//     survives a power cut. Otherwise the group is stored completely or not at all.
-//   - Readers see the durable view: the rows as of the last Commit that returned. Pebble
-//     itself shows a batch before its fsync has finished, so its readers could see data
-//     that a power cut then removes. This package does not allow that.
-//   - If the disk fails to store data, the process ends. A failed fsync is never retried,
-//     because the kernel may have dropped the data by then. If the disk fails to read data,
-//     only that reader gets an error.
+// Package storage stores opaque rows in Pebble. It commits groups of writes atomically and durably, and
+// never exposes data that is not yet durable.
+//   - A group is one batch and costs one fsync. If Commit returns nil, the whole group survives a power
+//     failure. Otherwise the group is stored completely or not at all.
+//   - Readers see the durable view, a snapshot as of the last completed Commit. Pebble alone makes a batch
+//     visible before its fsync finishes, so readers could see data that a power failure then loses.
+//   - A failed write is a fault, which terminates the process. A failed fsync is never retried, because
+//     the kernel may already have dropped the data. A failed read only returns an error to that reader.
 package storage
 
 import (
@@ -29,22 +26,20 @@ import (
 	"kith/actors/entity"
 )
 
-// A DB is an ordered set of rows on one disk, which only one process can open. Open
-// opens it, Close closes it.
-//
-// Any number of goroutines may read. Commits take turns.
+// DB is an ordered key-value store that one process at a time can open. It is safe for concurrent use;
+// commits are serialized.
 type DB struct {
 	cfg     Config
 	log     *slog.Logger
 	db      *pebble.DB
 	lock    *pebble.Lock
-	files   *trackingFS // with the identity; its incarnation does not change after Open
+	files   *trackingFS // also holds the identity
 	metrics *metrics
 
 	committing sync.Mutex // held during a commit; guards group and changes of unsynced; taken before viewMu
 	group      batchWriter
-	unsynced   atomic.Bool               // the log ends with groups that Apply has not synced
-	epoch      atomic.Pointer[viewEpoch] // of the views that are created now
+	unsynced   atomic.Bool               // the WAL ends with unsynced groups from Apply
+	epoch      atomic.Pointer[viewEpoch] // the epoch assigned to new views
 
 	scrape sync.Mutex // held while Pebble's metrics are read and by Close; taken before viewMu
 
@@ -52,10 +47,10 @@ type DB struct {
 	view    *View      // the durable view; nil once closed
 	readers int        // views that were returned by View and not closed yet
 
-	commitBegan atomic.Int64       // start of the current commit, in ns since born; 0 if there is none
-	opened      time.Time          // for a monotonic clock
+	commitBegan atomic.Int64       // start of the current commit in ns since opened; zero when idle
+	opened      time.Time          // base for monotonic timestamps
 	raftLog     atomic.Pointer[DB] // see CountFsyncsOf
-	low         atomic.Bool        // less disk space is free than MinFreeBytes
+	low         atomic.Bool        // free disk space is below MinFreeBytes
 	freeBytes   atomic.Uint64
 	noReserve   bool // the file system cannot reserve space; used by maintain only
 
@@ -65,26 +60,25 @@ type DB struct {
 
 	serving atomic.Bool           // Open has succeeded; from now on a fault calls Config.Fatal
 	fault   atomic.Pointer[error] // the first fault; nothing is committed after it
-	faulted chan struct{}         // closed with the first fault
-	stop    chan struct{}         // ends the workers
+	faulted chan struct{}         // closed on the first fault
+	stop    chan struct{}         // closed to stop the workers
 	workers sync.WaitGroup        // monitor, maintain and recordLogLength
 }
 
 var _ entity.Reader = (*DB)(nil)
 
 var (
-	// ErrClosed is returned by the second call of Close.
-	ErrClosed = errors.New("storage: the store is closed already")
+	// ErrClosed is returned by Close if the store is already closed.
+	ErrClosed = errors.New("storage: the store is already closed")
 	// ErrReadOnly is returned by Commit if the store was opened read-only.
-	ErrReadOnly = errors.New("storage: the store is open read-only")
+	ErrReadOnly = errors.New("storage: the store is read-only")
 )
 
-// Open opens the store in cfg.Dir, or creates it. An operator can fix the errors
-// ErrInUse, ErrForeign, ErrVersion, ErrDamaged, ErrMissing and ErrFull; each says what
-// to do.
+// Open opens or creates the store in cfg.Dir. Problems that an operator can fix are reported as ErrInUse,
+// ErrForeign, ErrVersion, ErrDamaged, ErrMissing or ErrFull.
 //
-// After an error that leaves Pebble running (ErrStuck or a failing disk), the directory
-// stays locked until the process ends.
+// After an error that leaves Pebble running (ErrStuck or a disk failure), the directory stays locked until
+// the process exits.
 func Open(cfg Config) (*DB, error) {
 	cfg.setDefaults()
 	d := &DB{
@@ -115,7 +109,7 @@ func Open(cfg Config) (*DB, error) {
 	return d, nil
 }
 
-// serve creates the first view and starts the workers. Close ends them.
+// serve creates the first view and starts the background workers, which run until Close.
 func (d *DB) serve() error {
 	d.group.batch, d.group.mark = d.db.NewBatch(), d.files.id.mark()
 	d.epoch.Store(&viewEpoch{})
@@ -133,8 +127,7 @@ func (d *DB) serve() error {
 	return nil
 }
 
-// abandon releases what a failed Open holds, unless Pebble may still be writing to the
-// directory.
+// abandon releases the resources of a failed Open, unless Pebble may still be writing to the directory.
 func (d *DB) abandon(err error) error {
 	if errors.Is(err, ErrStuck) || d.fault.Load() != nil {
 		return err
@@ -173,13 +166,12 @@ func (d *DB) openPebble(fresh bool) (*pebble.DB, error) {
 	case <-d.faulted:
 		return nil, *d.fault.Load()
 	case <-deadline.C:
-		return nil, fmt.Errorf("%w: it could not be opened within %v", ErrStuck, limit)
+		return nil, fmt.Errorf("%w: opening the store timed out after %v", ErrStuck, limit)
 	}
 }
 
-// replayTime returns how long a very slow machine may need for the logs of a store,
-// which Open writes into tables: one second per MiB. A tenth of a core needs a third of
-// that.
+// replayTime returns the time allowed for WAL replay, which is 1 second per MiB. That is three times what
+// replay takes on a tenth of a core.
 func replayTime(disk vfs.FS, dir string) (limit time.Duration) {
 	names, err := disk.List(dir)
 	if err != nil {
@@ -193,16 +185,16 @@ func replayTime(disk vfs.FS, dir string) (limit time.Duration) {
 	return limit
 }
 
-// damageTexts recognizes errors about damage for which Pebble has no type: a table has
-// another size, or the options name a comparer or merger that no store of this program has.
+// damageTexts matches Pebble's untyped corruption errors: an SSTable with the wrong size, or an OPTIONS
+// file with an unknown comparer or merger.
 var damageTexts = regexp.MustCompile("size mismatch|(comparer|merger) name from file")
 
-// translateOpenError converts errors of pebble.Open to those of this package. It adds the name of
-// the last opened file, because Pebble does not always name the damaged one.
+// translateOpenError wraps corruption errors from pebble.Open in ErrDamaged. It adds the name of the last
+// opened file, because Pebble does not always name the corrupted file.
 func (d *DB) translateOpenError(err error) error {
 	switch {
 	case errors.Is(err, pebble.ErrDBDoesNotExist), errors.Is(err, pebble.ErrDBNotPristine):
-		return fmt.Errorf("%w: it has an identity, but its data or a marker is missing: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: data files or markers are missing: %w", ErrDamaged, err)
 	case pebble.IsCorruptionError(err), errors.Is(err, fs.ErrNotExist), err != nil && damageTexts.MatchString(err.Error()):
 		return fmt.Errorf("%w: %s: %w", ErrDamaged, *d.files.lastOpened.Load(), err)
 	default:
@@ -210,38 +202,36 @@ func (d *DB) translateOpenError(err error) error {
 	}
 }
 
-// Incarnation is a random number that identifies this history of rows. A new store and
-// a restored one get a new incarnation, so that positions from another history are not
-// accepted.
+// Incarnation returns a random ID for the store's history. Creating or restoring a store generates a new
+// ID, so that client positions from a different history are rejected.
 func (d *DB) Incarnation() uint64 { return d.files.id.incarnation }
 
-// Secret returns random bytes that only this store, its checkpoints and its copies
-// have. They are used to derive numbers that must not be guessed.
+// Secret returns a random key shared only by this store, its checkpoints and its copies. Use it to derive
+// unguessable values.
 func (d *DB) Secret() [secretBytes]byte { return d.files.id.secret }
 
-// Commit stores a group of writes, all or none. It returns nil when they would survive
-// a power cut and all readers see them. If a key is written more than once, the last
-// write wins. An error is final: whether the group was stored is unknown until the
-// store is opened again, so the process must end without answering anybody.
+// Commit atomically stores a group of writes. It returns nil once they are durable and visible to all
+// readers. If a key is written more than once, the last write wins. Commit does not retain group.
 //
-// Commit does not keep the group.
+// An error is fatal. Whether the group was stored is unknown until the store is reopened, so the process
+// must exit without replying to clients.
 func (d *DB) Commit(group []entity.Write) error {
 	d.committing.Lock()
 	defer d.committing.Unlock()
 	return d.commit(group)
 }
 
-// Apply is Commit without the fsync, for a group that is durable elsewhere: in the log of a cluster. A power cut
-// leaves the groups up to some point, and at least those before the last Sync or Commit.
+// Apply is like Commit but skips the fsync, for groups that are already durable in the Raft log. A power
+// failure preserves a prefix of the applied groups, including all groups before the last Sync or Commit.
 func (d *DB) Apply(group []entity.Write) error {
 	d.committing.Lock()
 	defer d.committing.Unlock()
 	return d.write(group, pebble.NoSync)
 }
 
-// Sync makes all groups durable that Apply has stored.
+// Sync makes all groups written by Apply durable.
 func (d *DB) Sync() error {
-	if !d.unsynced.Load() { // So it does not wait for the commits of a single server.
+	if !d.unsynced.Load() { // Avoids waiting for the commit lock on a single server.
 		return nil
 	}
 	d.committing.Lock()
@@ -249,7 +239,7 @@ func (d *DB) Sync() error {
 	return d.commit([]entity.Write{{Key: lastKey}})
 }
 
-// commit is Commit while d.committing is held.
+// commit implements Commit. The caller must hold d.committing.
 func (d *DB) commit(group []entity.Write) error { return d.write(group, pebble.Sync) }
 
 func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
@@ -286,8 +276,8 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 	return nil
 }
 
-// apply writes the batch to the log and waits for its fsync if there is one. A failed commit of Pebble
-// ends in a panic or in Fatalf, which panics too (see pebbleLog). Both are faults.
+// apply commits the batch to Pebble. Pebble reports a failed commit by panicking, either directly or
+// through pebbleLog.Fatalf, so apply converts panics to faults.
 func (d *DB) apply(how *pebble.WriteOptions) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -310,9 +300,8 @@ func (d *DB) Checkpoint(dir string) (err error) {
 			err = d.fail(fmt.Errorf("write a checkpoint to %s: %v", dir, r))
 		}
 	}()
-	// Pebble does not have to flush the log: after Sync, everything is synced. Its
-	// flush would also be a second writer to the log, and checkLog relies on there
-	// being only one.
+	// Use Sync instead of Pebble's option to flush the WAL. That option would add a second WAL writer, and
+	// checkLog assumes a single writer.
 	if err := d.Sync(); err != nil {
 		return err
 	}
@@ -360,7 +349,7 @@ func (d *DB) Close() error {
 	return errors.Join(err, d.lock.Close())
 }
 
-// disk returns the file system that this package uses itself.
+// disk returns c.FS, or the operating system's file system if c.FS is nil.
 func (c *Config) disk() vfs.FS {
 	if c.FS == nil {
 		return vfs.Default

@@ -10,14 +10,12 @@ import (
 	"kith/actors/entity"
 )
 
-// A View shows the rows as they were when a Commit returned: that whole group and
-// nothing of any later one. Any number of goroutines may read it. Close must be called
-// once for each call of DB.View.
+// View is a snapshot of the store between two commits. It is safe for concurrent use. Call Close once for
+// each call to DB.View.
 //
-// Each commit creates a view with a Pebble snapshot and releases the previous one,
-// which its last reader closes. Creating snapshots only when somebody reads would not
-// help: the next commit would have to create one anyway before it changes what is
-// visible, and under load commits follow each other without a pause.
+// Each commit creates a new view and releases the previous view, whose Pebble snapshot is closed by its
+// last reader. Creating snapshots lazily would not help, because the next commit needs one before it
+// writes, and under load commits run back to back.
 type View struct {
 	d     *DB
 	snap  *pebble.Snapshot
@@ -30,9 +28,8 @@ type View struct {
 
 var _ entity.Reader = (*View)(nil)
 
-// maxIdle is how many iterators a view keeps for later scans: two for each of two
-// cores. Opening an iterator costs 3 of the 5 µs that a scan of one cached row takes
-// (BenchmarkScan).
+// maxIdle is the number of iterators that a view caches for reuse, sized for two per core on two cores.
+// Opening an iterator accounts for 3 of the 5 µs that a scan of one cached row takes (BenchmarkScan).
 const maxIdle = 4
 
 // newView returns a view of everything that is visible in Pebble. It may be read
@@ -43,23 +40,23 @@ func newView(d *DB) *View {
 	return &View{d: d, snap: d.db.NewSnapshot(), epoch: epoch, refs: 1}
 }
 
-// View returns the durable view. The caller must Close it soon, because compactions
-// cannot remove what an open view shows.
+// View returns the durable view. Close it promptly, because an open view keeps compactions from dropping
+// old data.
 func (d *DB) View() *View {
 	d.viewMu.Lock()
 	defer d.viewMu.Unlock()
 	if d.view == nil {
-		panic("storage: a view of a closed store")
+		panic("storage: View called on a closed store")
 	}
 	d.readers++
 	d.view.refs++
 	return d.view
 }
 
-// Snapshot is View for callers that need only the interface.
+// Snapshot returns the durable view as an entity.Snapshot.
 func (d *DB) Snapshot() entity.Snapshot { return d.View() }
 
-// advance makes everything that is visible now the durable view.
+// advance replaces the durable view with a snapshot of Pebble's current state.
 func (d *DB) advance() error {
 	next := newView(d)
 	d.viewMu.Lock()
@@ -69,7 +66,7 @@ func (d *DB) advance() error {
 	return last.drop()
 }
 
-// Close ends one reader's use of the view.
+// Close releases the caller's reference to the view.
 func (v *View) Close() error {
 	v.d.viewMu.Lock()
 	v.d.readers--
@@ -117,7 +114,7 @@ func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
 // Scan implements entity.Reader. A nil bound means no bound.
 func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) (err error) {
 	if upper != nil && bytes.Compare(lower, upper) >= 0 {
-		return nil // There are no rows. An iterator with such bounds would also return wrong rows in later scans.
+		return nil // The range is empty, and inverted bounds would break later scans that reuse the iterator.
 	}
 	if len(lower) == 0 {
 		lower = nil // an empty bound has the same meaning, but fails in race builds of Pebble

@@ -15,8 +15,9 @@ import (
 	"kith/actors/entity"
 )
 
-// All stores are equal after the same entry. To notice a disk or a bug that has changed one, an entry asks each node to
-// add up the rows of some shards, and the heartbeats carry the sums.
+// All replicas must be identical at the same log index. To detect divergence caused by a disk or a bug,
+// the leader appends an entry that makes every node hash a set of shards. The nodes exchange the hashes in
+// their heartbeats.
 
 // checksum is the hash of some shards as of a log entry.
 type checksum struct {
@@ -24,17 +25,18 @@ type checksum struct {
 	Hash  uint64 `json:"hash"`
 }
 
-// compareInterval is how often the leader has one shard compared. 10 min: the whole store in eleven hours.
+// compareInterval is how often the leader starts a consistency check of one shard. At this rate, checking
+// the whole store takes about 11 hours.
 const compareInterval = 10 * time.Minute
 
-// nodeShard has the rows that belong to no entity.
+// nodeShard is the key prefix of rows that do not belong to an entity.
 const nodeShard = 0xFFFF
 
 type comparison struct {
-	mu     sync.Mutex // guards what is below
+	mu     sync.Mutex // guards the fields below
 	sum    checksum
-	stop   context.CancelFunc // ends the adding that is in progress
-	others map[uint64]bool    // the peers with another sum at some time since the start
+	stop   context.CancelFunc // cancels the running checksum
+	others map[uint64]bool    // peers that have reported a mismatch since startup
 }
 
 func (c *comparison) own() checksum {
@@ -43,7 +45,8 @@ func (c *comparison) own() checksum {
 	return c.sum
 }
 
-// differs notes the sum of a peer, and reports whether it is the first of theirs that differs.
+// differs compares a peer's checksum with the local one. It returns true only for that peer's first
+// mismatch.
 func (c *comparison) differs(id uint64, theirs checksum) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,7 +66,8 @@ func (c *comparison) hasDiffered(id uint64) bool {
 	return c.others[id]
 }
 
-// startChecksum begins to add up shards as they are now, in place of an earlier comparison.
+// startChecksum hashes a snapshot of the given shards in the background, canceling any checksum in
+// progress.
 func (g *group) startChecksum(index uint64, shards []uint32) {
 	c, view := &g.comparison, g.DB.Snapshot()
 	ctx, cancel := context.WithCancel(g.ctx)
@@ -73,10 +77,10 @@ func (g *group) startChecksum(index uint64, shards []uint32) {
 	}
 	c.stop = cancel
 	c.mu.Unlock()
-	g.running.Go(func() { // The applier is running, so the group has not ended.
+	g.running.Go(func() { // Safe: the caller is the apply loop, so the group is still running.
 		hash, err := hashOf(ctx, view, shards)
 		if errors.Join(err, view.Close()) != nil {
-			hash = newID() // What cannot be read is equal to nothing.
+			hash = newID() // Report a read error as a mismatch.
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -96,7 +100,7 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 		err = rows.Scan(binary.BigEndian.AppendUint16(nil, uint16(shards[i])), end, false, func(key, val []byte) bool {
 			binary.BigEndian.PutUint64(lengths, uint64(len(key))<<32|uint64(len(val)))
 			for _, b := range [...][]byte{lengths, key, val} {
-				_, _ = digest.Write(b) // A hash never fails.
+				_, _ = digest.Write(b) // Writing to a hash cannot fail.
 			}
 			return ctx.Err() == nil
 		})
@@ -104,14 +108,15 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 	return digest.Sum64(), err
 }
 
-// ComparisonResult groups the nodes whose stores are equal.
+// ComparisonResult is the result of a consistency check at log index Entry. Away lists the nodes that were
+// unavailable.
 type ComparisonResult struct {
 	Entry  uint64     `json:"entry"`
-	Groups [][]string `json:"groups"` // of the names of nodes with the same rows, the largest first
+	Groups [][]string `json:"groups"` // node names, grouped by checksum; largest group first
 	Away   []string   `json:"away,omitempty"`
 }
 
-// Compare has all nodes that are running read their whole stores as they are after one entry.
+// Compare makes every running node hash its entire store at the same log index, and waits for the results.
 func (n *Node) Compare() (ComparisonResult, error) {
 	from, err := n.rpcs.compare(struct{}{})
 	if err != nil {

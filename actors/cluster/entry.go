@@ -13,14 +13,15 @@ import (
 	"kith/actors/pb"
 )
 
-// An entry is what the log has at one index. It has rows and not commands, so followers run no feature, and versions may differ.
+// entry is the payload of a Raft log entry. It contains row writes instead of commands, so followers never
+// run feature code and may run a different version than the leader.
 type entry struct {
 	writes     []entity.Write
 	results    host.CommitResults
-	membership *membership // nil: as before
-	compare    []uint32    // the shards whose rows each node adds up
+	membership *membership // nil if unchanged
+	compare    []uint32    // shards to checksum
 
-	replies map[uint64][]byte // those of a decoded entry that this node waits for, by the number of their call id
+	replies map[uint64][]byte // encoded replies to this node's calls, by call number; set by decodeEntry
 }
 
 func (e *entry) encode() ([]byte, error) {
@@ -55,7 +56,8 @@ func (e *entry) encode() ([]byte, error) {
 	return carried.MarshalVT()
 }
 
-// smallAudience is the size up to which an audience is cheaper to repeat than to look up.
+// smallAudience is the largest audience that is encoded with every event. Larger audiences are
+// deduplicated within an entry.
 const smallAudience = 8
 
 func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
@@ -73,7 +75,8 @@ func encodeResult(out *pb.PeerOutcome, n *host.CallResult) (err error) {
 	return err
 }
 
-// decodeEntry reads an entry for the router of this node. Without a registry it leaves out what clients hear.
+// decodeEntry decodes a log entry, keeping only the replies addressed to the given router. If registry is
+// nil, it skips all replies and events.
 func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entry, err error) {
 	var carried pb.PeerEntry
 	if err := carried.UnmarshalVT(data); err != nil {
@@ -117,15 +120,15 @@ func decodeResult(n *host.CallResult, out *pb.PeerOutcome) {
 	n.Result.Err = entity.ErrorFromProto(out.Error)
 }
 
-// A write is its kind, its key with a length, and for two kinds more bytes with a length. A message for each would cost
-// a follower three allocations.
+// A write is encoded as a kind byte and a length-prefixed key. Puts add a length-prefixed value, and range
+// deletions an end key. Using a protobuf message instead would cost followers three allocations per write.
 const (
 	putsRow = iota
 	deletesRow
 	deletesRange
 )
 
-var errMalformed = errors.New("it is malformed")
+var errMalformed = errors.New("malformed message")
 
 func encodeWrites(writes []entity.Write) []byte {
 	size := 0
@@ -166,7 +169,7 @@ func decodeWrites(b []byte) (writes []entity.Write, err error) {
 			w.End = take()
 		case deletesRow:
 		default:
-			err = fmt.Errorf("it has a write of the unknown kind %d", kind)
+			err = fmt.Errorf("unknown write kind %d", kind)
 		}
 		writes = append(writes, w)
 	}

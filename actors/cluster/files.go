@@ -16,30 +16,31 @@ import (
 	"kith/storage/objects"
 )
 
-// Files lets the nodes share the bytes of files. As a store of objects it is for nodes that each have their own folder: an
-// object is stored when most voters have it, and is read from another node if this one lacks it. With S3 only unfinished
-// uploads and their deletion pass through it.
+// Files replicates file contents between nodes. It implements objects.Store for clusters that keep files
+// on local disks: Put succeeds once a quorum has the object, and Open falls back to a peer if the local
+// copy is missing. With S3, Files is used only to transfer and delete unfinished uploads.
 type Files struct {
-	objects.Store // of this node
+	objects.Store // the local object store
 	node          *Node
-	incoming      string      // a folder on the same disk, for objects that are being received
-	repairPending atomic.Bool // repairIfMissing is waiting
+	incoming      string      // staging directory for received objects, on the same disk as Store
+	repairPending atomic.Bool // repairIfMissing has scheduled a check
 }
 
-// Uploads is the part of a node that has unfinished uploads. files.Service is one.
+// Uploads provides access to a node's unfinished uploads. It is implemented by files.Service.
 type Uploads interface {
-	// OpenUpload opens an unfinished upload, if it has so many bytes of it that count.
+	// OpenUpload opens an unfinished upload if this node has at least length valid bytes of it.
 	OpenUpload(name string, length uint64) (*os.File, error)
-	// DeleteCopy deletes what this node has of an object.
+	// DeleteCopy deletes the local copy of an object, whether complete or partial.
 	DeleteCopy(name string) error
 }
 
-// Files returns the Files of the node. It empties a folder, which it uses from then on.
+// Files returns a replicated store backed by own. It clears the incoming directory and uses it to stage
+// objects received from peers.
 func (n *Node) Files(own objects.Store, incoming string) (*Files, error) {
 	return &Files{Store: own, node: n, incoming: incoming}, os.RemoveAll(incoming)
 }
 
-// Serve answers the other nodes from now on.
+// Serve registers the handlers for peers' object and upload requests.
 func (f *Files) Serve(uploads Uploads) {
 	handle := func(pattern string, do func(w http.ResponseWriter, r *http.Request, name string) error) {
 		f.node.routes.HandleFunc(pattern+"/{name...}", func(w http.ResponseWriter, r *http.Request) {
@@ -71,23 +72,23 @@ func (f *Files) Serve(uploads Uploads) {
 	})
 }
 
-// send answers with as many bytes as a request asks for. If there are fewer, its reader gets an error.
+// send writes the requested number of bytes from body. If body is shorter, the peer gets a read error.
 func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
-	defer body.Close() //nolint:errcheck // It was only read.
+	defer body.Close() //nolint:errcheck // Read-only.
 	length := r.URL.Query().Get("length")
 	w.Header().Set("Content-Length", length)
-	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The other side notices.
+	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The peer detects a truncated response.
 }
 
 // HashCheck reports whether a SHA-256 hash matches an object. A nil HashCheck accepts any hash.
 type HashCheck = func(hash []byte) (bool, error)
 
-var errChanged = errors.New("the disk of the other node has changed its bytes")
+var errChanged = errors.New("the peer's copy of the object is corrupted")
 
-// storeCopy stores an object that comes from another node.
+// storeCopy verifies and stores an object received from a peer.
 func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
 	if f.node.DB.Low() {
-		return errors.New("its disk is nearly full")
+		return errors.New("the node's disk is nearly full")
 	}
 	if err := os.MkdirAll(f.incoming, 0o700); err != nil {
 		return err
@@ -96,7 +97,7 @@ func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, leng
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file.Name()) //nolint:errcheck // It goes at the next start at the latest.
+	defer os.Remove(file.Name()) //nolint:errcheck // Leftovers are removed on the next start.
 	hash := sha256.New()
 	_, err = io.CopyN(io.MultiWriter(file, hash), body, length)
 	if err = errors.Join(err, file.Close()); err != nil {
@@ -124,7 +125,7 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	stored := make(chan struct{})
 	defer close(stored)
 	for _, p := range *g.peers.Load() {
-		if !p.alive() { // It may be back, and have looked, before the rows name this object.
+		if !p.alive() { // Deferred, because the peer could return and finish a file sync before any row references this object.
 			defer p.missed.Store(true)
 		}
 	}
@@ -149,21 +150,22 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	})
 }
 
-// referenceDelay is how long the rows may take to name an object that is stored. A look before that would not miss it.
+// referenceDelay is the time allowed between storing an object and committing the row that references it.
+// Until that commit, a file sync cannot tell that the object is missing.
 const referenceDelay = 2 * time.Second
 
-// notifyMissedObject has a peer that has missed an object compare its files with its rows. From then on it says that it lacks
-// files, until it has them all.
+// notifyMissedObject asks p to sync its files if it missed an object. The peer then reports HasFiles as
+// false until the sync is complete.
 func (g *group) notifyMissedObject(p *peer) {
 	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, referenceDelay) && g.call(p, fileSyncPath, struct{}{}, &struct{}{}) != nil {
 		p.missed.Store(true)
 	}
 }
 
-// whileAlive calls cancel when the peer is away, until ctx ends or stop is called.
+// whileAlive calls cancel if the peer goes down. It watches the peer until ctx is done or stop is called.
 func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
 	ctx, stop = context.WithCancel(ctx)
-	go func() { // It ends with ctx.
+	go func() { // Exits when ctx is done.
 		for sleep(ctx, time.Second) {
 			if p.silence() > downTimeout {
 				cancel()
@@ -176,7 +178,7 @@ func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
 // Open implements objects.Store.
 func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
 	body, err := f.Store.Open(ctx, name, offset, length)
-	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // No tenant has the number 0.
+	if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) || !f.node.Clustered() || strings.HasPrefix(name, "0/") { // Names under "0/" do not belong to a tenant.
 		return body, err
 	}
 	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length)); err == nil {
@@ -185,7 +187,8 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 	return body, err
 }
 
-// repairIfMissing calls Repair, unless a range of an object comes soon: a new one may be on its way here.
+// repairIfMissing calls Repair if the given range is still unreadable after referenceDelay. The delay
+// gives a new object time to replicate to this node.
 func (f *Files) repairIfMissing(name string, offset, length int64) {
 	if f.repairPending.Swap(true) {
 		return
@@ -200,7 +203,7 @@ func (f *Files) repairIfMissing(name string, offset, length int64) {
 	})
 }
 
-// fromOthers returns the bytes of the first node that has some.
+// fromOthers requests path from each peer in turn and returns the first successful response body.
 func (f *Files) fromOthers(ctx context.Context, path string) (first io.ReadCloser, err error) {
 	err = f.askOthers(ctx, path, func(body io.ReadCloser) error {
 		first = body
@@ -209,10 +212,11 @@ func (f *Files) fromOthers(ctx context.Context, path string) (first io.ReadClose
 	return first, err
 }
 
-// askOthers passes the bytes of one node after the other to take, until it accepts them. If most voters have none, nobody has.
+// askOthers requests path from each peer in turn until take accepts a response body. It returns
+// objects.ErrNotFound only if a quorum lacks the object.
 func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadCloser) error) error {
 	g := f.node.group.Load()
-	lacks, errs := map[uint64]bool{g.identity.ID: true}, []error{errors.New("this node lacks an object, and cannot get it from those that may have it")}
+	lacks, errs := map[uint64]bool{g.identity.ID: true}, []error{errors.New("the object is missing locally and cannot be fetched from other nodes")}
 	for _, p := range *g.peers.Load() {
 		if !p.alive() {
 			continue
@@ -227,7 +231,7 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 		}
 		cancel()
 		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, errChanged); !lacks[p.id] && resp != nil {
-			errs = append(errs, err) // It has the object, whatever the others say.
+			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}
 	if len(errs) > 1 || g.machine.membership.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
@@ -246,7 +250,8 @@ func (c cancelOnClose) Close() error {
 	return c.ReadCloser.Close()
 }
 
-// Fetch makes sure that this node has an object of a size, and reports whether it had to get it.
+// Fetch copies an object of the given length from a peer unless it is readable locally. It reports whether
+// a copy was needed.
 func (f *Files) Fetch(ctx context.Context, name string, length int64, fits HashCheck) (fetched bool, err error) {
 	body, err := f.Store.Open(ctx, name, 0, length)
 	if err == nil {
@@ -258,20 +263,20 @@ func (f *Files) Fetch(ctx context.Context, name string, length int64, fits HashC
 	return true, f.Replace(ctx, name, length, fits)
 }
 
-// Replace gets an object from a node whose copy fits, in place of any that this one has.
+// Replace overwrites the local copy of an object with a peer's copy that passes the hash check.
 func (f *Files) Replace(ctx context.Context, name string, length int64, fits HashCheck) error {
 	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length), func(body io.ReadCloser) error {
 		return errors.Join(f.storeCopy(ctx, name, body, length, fits), body.Close())
 	})
 }
 
-// Repair has this node compare its objects with its rows soon.
+// Repair schedules a file sync, which reconciles this node's objects with its rows.
 func (f *Files) Repair() { f.node.OnReconnect() }
 
 // Clustered reports whether the node is a member of a cluster.
 func (f *Files) Clustered() bool { return f.node.Clustered() }
 
-// Upload returns the first bytes of an unfinished upload that has begun on another node.
+// Upload returns the first length bytes of an unfinished upload that was started on another node.
 func (f *Files) Upload(ctx context.Context, name string, length int64) (io.ReadCloser, error) {
 	if !f.node.Clustered() {
 		return nil, objects.ErrNotFound
@@ -279,8 +284,8 @@ func (f *Files) Upload(ctx context.Context, name string, length int64) (io.ReadC
 	return f.fromOthers(ctx, fmt.Sprintf("/uploads/%s?length=%d", name, length))
 }
 
-// DeleteCopies has the other nodes delete what they have of an object. One that does not answer does it when it next
-// compares its folder with its rows, so it holds up no deletion on the others.
+// DeleteCopies asks all peers to delete their copies of an object. Errors are ignored, because a peer that
+// misses the request deletes its copy during its next file sync.
 func (f *Files) DeleteCopies(ctx context.Context, name string) {
 	g := f.node.group.Load()
 	if g == nil {
@@ -290,7 +295,7 @@ func (f *Files) DeleteCopies(ctx context.Context, name string) {
 		if p.alive() {
 			asking, cancel := context.WithTimeout(ctx, downTimeout)
 			if resp, err := g.transport.request(asking, p.address(), http.MethodDelete, "/objects/"+name, nil); err == nil {
-				_ = resp.Body.Close() // It is empty.
+				_ = resp.Body.Close() // The body is empty.
 			}
 			cancel()
 		}

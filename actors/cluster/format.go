@@ -17,8 +17,8 @@ const protocolVersion = 2
 
 var ownFormat = fmt.Sprintf("%d.%d", storage.FormatVersion, protocolVersion)
 
-// checkFormat refuses a folder of another storage format, before anything in it is replaced.
-// It also checks the log, because a node that is still fetching a copy has no store.
+// checkFormat rejects a data directory with a different storage format before anything in it is
+// overwritten. It also checks the Raft log, because a node that is still fetching a snapshot has no store.
 func (f Folders) checkFormat() error {
 	return cmp.Or(storage.CheckFormat(f.Store), storage.CheckFormat(f.own("log")))
 }

@@ -24,7 +24,7 @@ import (
 	"kith/storage"
 )
 
-// A group is a Node's part in a cluster.
+// group holds the state that a Node needs only as a member of a cluster.
 type group struct {
 	*Node
 	identity   *identity
@@ -40,43 +40,47 @@ type group struct {
 	commitWait prometheus.Histogram
 
 	toPublisher chan publishJob
-	waitingJobs atomic.Int64  // that wait for an entry
-	changed     chan struct{} // the member's status
+	waitingJobs atomic.Int64  // publish jobs waiting for an entry to be applied
+	changed     chan struct{} // signaled when the Raft status changes
 	term        atomic.Pointer[term]
-	fileSync    atomic.Pointer[fileSync] // the last one that this node has asked for
+	fileSync    atomic.Pointer[fileSync] // the latest file sync requested by this node
 	changeMu    sync.Mutex               // held by the leader while it changes the membership or the tenants
 
-	peersMu    sync.Mutex // held to replace peers
+	peersMu    sync.Mutex // serializes updates to peers
 	peers      atomic.Pointer[map[uint64]*peer]
 	heartbeat  atomic.Pointer[Heartbeat]
 	comparison comparison
-	copies     atomic.Int64 // of the store that are being sent
-	copied     atomic.Int64 // when the last one ended, since born
+	copies     atomic.Int64 // number of snapshots being sent
+	copied     atomic.Int64 // end of the last snapshot transfer, relative to started
 
-	lastContact          atomic.Int64 // when it was last certain of the leader, since born
-	hadContact, isolated atomic.Bool  // it has been at some time; it has not been for downTimeout
+	lastContact          atomic.Int64 // last confirmed leader contact, relative to started
+	hadContact, isolated atomic.Bool  // has ever reached a leader; has had no contact for downTimeout
 	confirming, failed   atomic.Bool
 	lowDisks             atomic.Bool // see quorumLacksSpace
 	leaders              atomic.Uint64
-	foreignClusterSeen   atomic.Pointer[time.Time] // when a node last called that has the key, but is of another cluster
+	foreignClusterSeen   atomic.Pointer[time.Time] // time of the last request with this cluster's key but a different cluster ID
 
 	ctx       context.Context
 	cancel    context.CancelFunc
-	runningMu sync.Mutex // held to add to running from outside of it, and to cancel
+	runningMu sync.Mutex // serializes enter with cancel
 	running   sync.WaitGroup
 }
 
-// ErrBehind ends a node that has to fetch a copy of the store, which it does when it is started again.
+// ErrBehind stops a node that needs a snapshot of the store. The node fetches the snapshot on its next
+// start.
 var ErrBehind = raft.ErrBehind
 
 const (
-	// pollInterval is how often something is looked at that is soon over.
+	// pollInterval is the polling period for short waits.
 	pollInterval = 10 * time.Millisecond
-	// maxUnpublished bounds the entries that are applied and not yet passed on to sessions. Then applying waits.
+	// maxUnpublished limits the entries that have been applied but not yet published to sessions. At the
+	// limit, the apply loop blocks.
 	maxUnpublished = 64
-	// maxConnections bounds those from other nodes. Each has three streams, and files that it sends or fetches.
+	// maxConnections limits authenticated inbound connections. Each peer uses up to three for streams,
+	// plus one per file transfer.
 	maxConnections = 256
-	// Descriptors is about how many file descriptors a member needs: for connections in both directions, and its log.
+	// Descriptors estimates the file descriptors that a member needs for peer connections and the Raft
+	// log.
 	Descriptors = 2*maxConnections + maxUnauthenticated + logFiles
 )
 
@@ -95,11 +99,11 @@ func (n *Node) ownIdentity() (*identity, error) {
 	case c == nil || c.Cluster == 0:
 		return nil, nil
 	case c.Cluster != n.DB.Incarnation():
-		return nil, unusableFolder("the store was copied or restored, and may have forgotten what this node has promised")
-	case r == nil: // Founding was interrupted before anybody was invited.
+		return nil, unusableFolder("the store was copied or restored and may be missing acknowledged writes")
+	case r == nil: // Bootstrap was interrupted before any node was invited.
 		return nil, os.RemoveAll(n.Folders.own(""))
 	case r.Contract > entity.Contract:
-		return nil, fmt.Errorf("all nodes of this cluster were upgraded to contract %d, and this program has %d; use the newer one", r.Contract, entity.Contract)
+		return nil, fmt.Errorf("the cluster was upgraded to contract %d, but this version of kith supports only %d; upgrade this node", r.Contract, entity.Contract)
 	}
 	return c, nil
 }
@@ -122,7 +126,8 @@ func (n *Node) openMember(c *identity, cfg host.Config) error {
 	return nil
 }
 
-// startGroup starts the member and its streams. found, if set, is called when the address and the log are ready.
+// startGroup starts the Raft member and the peer streams. If found is not nil, it is called to bootstrap
+// the store once the listener and the log are open.
 func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group, err error) {
 	c.Listen = cmp.Or(n.Settings.Listen, c.Listen)
 	listener, err := net.Listen("tcp", c.Listen)
@@ -151,7 +156,7 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 		BaseContext: func(net.Listener) context.Context { return g.ctx }, ConnContext: withPeerConn, DisableGeneralOptionsHandler: true,
 	}
 	secure := tls.NewListener(g.listener, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.transport.own, ClientAuth: tls.RequestClientCert})
-	g.spawn(func() { _ = g.server.Serve(secure) }) // It ends with stop.
+	g.spawn(func() { _ = g.server.Serve(secure) }) // Returns when stop closes the server.
 	g.spawn(func() { g.member.Run(g.ctx) })
 	g.spawn(func() { g.runHeartbeats(g.ctx) })
 	return g, nil
@@ -159,7 +164,7 @@ func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group,
 
 func (g *group) startMember(found func(addr string) error) (err error) {
 	if g.identity.Log != g.logStore.Incarnation() {
-		return unusableFolder("the log was copied or restored, and may have forgotten what this node has promised")
+		return unusableFolder("the Raft log was copied or restored and may be missing acknowledged writes")
 	}
 	if g.transport, err = newTransport(g.identity.Key); err != nil {
 		return err
@@ -183,7 +188,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 		Changed: func() {
 			select {
 			case g.changed <- struct{}{}:
-			default: // steer has been told.
+			default: // A wakeup is already pending.
 			}
 		},
 	})
@@ -193,7 +198,7 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	return err
 }
 
-// registerRoutes adds what the nodes ask of each other.
+// registerRoutes registers the handlers for peer requests.
 func (g *group) registerRoutes() {
 	g.routes.HandleFunc(streamMethod+" /raft", g.readMessages)
 	g.routes.HandleFunc(streamMethod+" /notes", g.readGossip)
@@ -206,10 +211,10 @@ func (g *group) registerRoutes() {
 	}))
 }
 
-// serve passes on the entries from now on. The machine's mu is held.
+// serve starts publishing applied entries to sessions. The caller must hold g.machine.mu.
 func (g *group) serve() {
 	g.machine.replica = g.Replica
-	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // It was read at the start, and written since.
+	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // These rows were validated at startup.
 	c := &publisher{replica: g.Replica, router: &g.router, index: applied.Index}
 	g.router.seen.Store(applied.Index)
 	g.spawn(func() {
@@ -230,7 +235,7 @@ func (g *group) begin() {
 	g.spawn(func() { g.runRoles(g.ctx) })
 }
 
-// applied is the machine's.
+// applied is called by the state machine after it applies an entry.
 func (g *group) applied(index uint64, e *entry) {
 	if e.membership != nil {
 		g.syncPeers(e.membership)
@@ -243,7 +248,7 @@ func (g *group) applied(index uint64, e *entry) {
 	}
 }
 
-// afterEntry has the publisher do something when it has passed on an entry.
+// afterEntry runs do on the publisher goroutine once the entry at index has been published.
 func (g *group) afterEntry(index uint64, do func()) { g.enqueue(publishJob{index: index, do: do}) }
 
 func (g *group) enqueue(e publishJob) {
@@ -253,7 +258,7 @@ func (g *group) enqueue(e publishJob) {
 	}
 }
 
-// enter adds to running, unless the group has ended.
+// enter increments g.running. It returns false instead if the group has stopped.
 func (g *group) enter() bool {
 	g.runningMu.Lock()
 	defer g.runningMu.Unlock()
@@ -264,7 +269,7 @@ func (g *group) enter() bool {
 	return true
 }
 
-// spawn starts a goroutine that ends with the group.
+// spawn runs work in a goroutine that stop waits for. It does nothing if the group has stopped.
 func (g *group) spawn(work func()) {
 	if g.enter() {
 		go func() {
@@ -274,25 +279,25 @@ func (g *group) spawn(work func()) {
 	}
 }
 
-// fail ends the node, once.
+// fail shuts the node down with err. Only the first call has an effect.
 func (g *group) fail(err error) {
 	if g.failed.Swap(true) || !g.enter() {
 		return
 	}
-	go func() { // Raft's lock may be held. It ends at once.
+	go func() { // Use a short-lived goroutine, because the caller may hold Raft's lock.
 		g.member.Stop()
 		switch {
 		case errors.Is(err, ErrBehind):
 			err = errors.Join(err, g.noteBehind())
 		case errors.Is(err, raft.ErrRolledBack):
-			err = unusableFolder("this node has less than it has confirmed to the others: its folder is from an earlier time")
+			err = unusableFolder("the node was rolled back to an earlier state and is missing acknowledged writes")
 		}
 		g.running.Done() // stop waits for the writes above, but not for Fail, which may block.
 		g.Fail(err)
 	}()
 }
 
-// noteBehind makes the next start fetch a copy.
+// noteBehind records in the identity file that the next start must fetch a snapshot.
 func (g *group) noteBehind() error {
 	c := *g.identity
 	for _, p := range *g.peers.Load() {
@@ -320,11 +325,12 @@ func (g *group) stop() error {
 	return errors.Join(err, g.DB.Sync(), g.logStore.Close())
 }
 
-// purgeWait is how long a purge waits for other nodes to get the entries that it would drop.
+// purgeWait is how long a purge waits for peers to apply the entries that it is about to remove.
 const purgeWait = 10 * time.Second
 
-// PurgeLog removes the entries that are applied now from the files of the log, because they have what was deleted since.
-// If another node still needs them it fails, unless it must not: then that node has to fetch a copy.
+// PurgeLog removes all applied entries from the Raft log's files, because they may contain data that has
+// since been deleted. It fails if a peer still needs the entries. If must is true, it removes them anyway,
+// and that peer will need a snapshot.
 func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 	g := n.group.Load()
 	if g == nil {
@@ -334,7 +340,7 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 	for end := time.Now().Add(cmp.Or(n.Settings.PurgeWait, purgeWait)); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
 	}
 	if g.appliedByAll() < through && !must {
-		return errors.New("the cluster's log is kept for a node that is away, until the next regular purge")
+		return errors.New("an unreachable node still needs the Raft log; it is retained until the next scheduled purge")
 	}
 	for g.member.Trim(through); g.entries.LastTrimmed().Index < through; {
 		if !sleep(ctx, pollInterval) {

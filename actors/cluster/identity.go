@@ -18,43 +18,46 @@ import (
 	"kith/storage/keyfile"
 )
 
-// Folder is the folder of a member in its data folder. It has the identity, the log, and copies that are being sent.
+// Folder is the subdirectory of the data directory that holds a member's identity, Raft log and snapshots
+// in transit.
 const Folder = "cluster"
 
-// identity ties a data folder to a cluster member. It contains the cluster's key, so only the
-// file's owner may read it.
+// identity ties a data directory to a cluster member. It contains the cluster key, so only the file's
+// owner may read it.
 type identity struct {
 	ID      uint64 `json:"id"`
-	Cluster uint64 `json:"cluster"` // the incarnation of the store; 0: it has not been admitted yet
-	Log     uint64 `json:"log"`     // the incarnation of its log
+	Cluster uint64 `json:"cluster"` // the store's incarnation; zero until the node is admitted
+	Log     uint64 `json:"log"`     // the Raft log's incarnation
 	Key     []byte `json:"key"`     // the seed of the key that all members share
 	Listen  string `json:"listen"`
-	// Recovered says that it is all that is left of a cluster, and founds the next one.
+	// Recovered is set by Recover. It makes the node bootstrap a new cluster on its next start.
 	Recovered bool   `json:"recovered,omitempty"`
-	Replaces  uint64 `json:"replaces,omitempty"` // that cluster
+	Replaces  uint64 `json:"replaces,omitempty"` // ID of the cluster that was lost
 
-	// Fetch has the addresses of members, while this one needs a copy of their store that has the entry After.
+	// Fetch lists the addresses to fetch a snapshot from, or is empty if no snapshot is needed. The
+	// snapshot must include log index After.
 	Fetch []string `json:"fetch,omitempty"`
 	After uint64   `json:"after,omitempty"`
 }
 
-// Folders says where a node keeps things.
+// Folders holds the paths of a node's data directory and store.
 type Folders struct {
 	Data  string
 	Store string
-	// Shared are the files and folders in Data that a new member gets with its key.
+	// Shared lists the files and directories, relative to Data, that are copied to a new member when it
+	// joins.
 	Shared []string
 }
 
 func (f Folders) own(name string) string { return filepath.Join(f.Data, Folder, name) }
 
-// IsMember reports whether the data folder belongs to a cluster.
+// IsMember reports whether the data directory belongs to a cluster.
 func (f Folders) IsMember() bool {
-	c, _ := f.readIdentity() // A damaged one is refused later.
+	c, _ := f.readIdentity() // A corrupted identity file is rejected later.
 	return c != nil && c.Cluster != 0
 }
 
-// readIdentity returns nil if the folder is no member.
+// readIdentity reads the identity file. It returns nil if the file does not exist.
 func (f Folders) readIdentity() (*identity, error) {
 	text, err := keyfile.ReadPrivate(f.own("member.json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,29 +68,30 @@ func (f Folders) readIdentity() (*identity, error) {
 	}
 	c := &identity{}
 	if json.Unmarshal(text, c) != nil || c.ID == 0 || (c.Cluster != 0 || c.Recovered) && len(c.Key) != ed25519.SeedSize {
-		return nil, unusableFolder(f.own("member.json") + " is damaged")
+		return nil, unusableFolder(f.own("member.json") + " is corrupted")
 	}
 	return c, nil
 }
 
 func (f Folders) writeIdentity(c *identity) error {
-	text, _ := json.MarshalIndent(c, "", "  ") // It cannot fail.
+	text, _ := json.MarshalIndent(c, "", "  ") // Encoding this type cannot fail.
 	if err := keyfile.MakeFolder(f.own("")); err != nil {
 		return err
 	}
 	return keyfile.Replace(f.own("member.json"), append(text, '\n'))
 }
 
-// unusableFolder returns the error for a folder that cannot be the member that it was.
+// unusableFolder returns the error for a data directory that cannot safely rejoin its cluster.
 func unusableFolder(why string) error {
-	return fmt.Errorf("%s, so this folder cannot take part in its cluster. If the others are running, move it aside and join again; "+
-		"if most of them are lost for ever, run kith cluster recover", why)
+	return fmt.Errorf("%s, so this data directory cannot rejoin its cluster. If the other nodes are running, move the directory aside and join again; "+
+		"if a majority of them is permanently lost, run kith cluster recover", why)
 }
 
-// The log needs little memory: it is read only for nodes that were away.
+// The Raft log needs little memory, because it is read from disk only for lagging followers.
 const logCacheBytes, logMemTableBytes, logFiles = 4 << 20, 8 << 20, 100
 
-// openLog opens the log of a member. If the identity has none yet, it creates one, and notes that in the identity.
+// openLog opens the member's Raft log. If c.Log is zero, it creates a new log and stores its incarnation
+// in c.Log.
 func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log, error) {
 	dir := f.own("log")
 	if c.Log == 0 {
@@ -99,7 +103,7 @@ func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log,
 		Dir: dir, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
-		err = unusableFolder(fmt.Sprintf("the log in %s is missing or damaged", dir))
+		err = unusableFolder(fmt.Sprintf("the Raft log in %s is missing or corrupted", dir))
 	}
 	if err != nil {
 		return nil, nil, err
@@ -114,7 +118,8 @@ func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log,
 	return db, entries, nil
 }
 
-// newKey returns the seed of a cluster's key: from the operator's secret, or a random one.
+// newKey derives the seed of the cluster key from secretFile, or generates a random seed if secretFile is
+// empty.
 func newKey(secretFile string) ([]byte, error) {
 	const leastBytes = 32
 	if secretFile == "" {
@@ -122,7 +127,7 @@ func newKey(secretFile string) ([]byte, error) {
 	}
 	secret, err := keyfile.ReadPrivate(secretFile)
 	if err == nil && len(secret) < leastBytes {
-		err = fmt.Errorf("%s has fewer than %d bytes", secretFile, leastBytes)
+		err = fmt.Errorf("%s must contain at least %d bytes", secretFile, leastBytes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster.secret_file: %w", err)
@@ -133,9 +138,9 @@ func newKey(secretFile string) ([]byte, error) {
 
 func random(bytes int) []byte {
 	b := make([]byte, bytes)
-	_, _ = rand.Read(b) // It never fails.
+	_, _ = rand.Read(b) // rand.Read never fails.
 	return b
 }
 
-// newID returns a number that is not 0, and none of those that raft keeps for itself.
+// newID returns a random nonzero ID. The top bit is clear to avoid the IDs that Raft reserves.
 func newID() uint64 { return binary.BigEndian.Uint64(random(8))>>1 | 1 }

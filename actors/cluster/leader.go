@@ -13,7 +13,7 @@ import (
 	"kith/actors/host"
 )
 
-// runRoles leads or follows, as Raft says, until ctx ends.
+// runRoles switches between lead and follow as the Raft status changes, until ctx is done.
 func (g *group) runRoles(ctx context.Context) {
 	part := func() raft.Status {
 		s := g.member.Status()
@@ -25,7 +25,7 @@ func (g *group) runRoles(ctx context.Context) {
 		if s.Leader != 0 && (s.Leader != known.Leader || s.Term != known.Term) {
 			known = s
 			g.leaders.Add(1)
-			g.Log.Info("the cluster has a leader", "node", g.nameOf(s.Leader), "term", s.Term)
+			g.Log.Info("leader elected", "node", g.nameOf(s.Leader), "term", s.Term)
 		}
 		playing, cancel := context.WithCancel(ctx)
 		var played sync.WaitGroup
@@ -46,7 +46,7 @@ func (g *group) runRoles(ctx context.Context) {
 	}
 }
 
-// A term is the time in which this node leads.
+// term holds the state of one Raft term in which this node is the leader.
 type term struct {
 	*group
 	number   uint64
@@ -54,7 +54,7 @@ type term struct {
 	proposer *proposer
 }
 
-// lead runs the entities until ctx ends.
+// lead runs the entities on this node until ctx is done.
 func (g *group) lead(ctx context.Context, number uint64) {
 	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
 	t, runner := &term{group: g, number: number, ctx: ctx, proposer: r}, g.standalone.Load()
@@ -87,7 +87,8 @@ func (n *Node) commitFailed(err error) {
 	}
 }
 
-// attach gives the router a connection, when the publisher has passed on an entry. The last leader's last signals may be lost.
+// attach connects the router to l once the entry at index has been published. It also notifies sessions
+// that signals from the previous leader may have been lost.
 func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
 	g.afterEntry(index, func() {
 		g.router.attach(l, func() bool { return ctx.Err() != nil })
@@ -95,7 +96,7 @@ func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
 	})
 }
 
-// propose returns when an entry is applied here.
+// propose appends e to the Raft log and waits until it is applied locally.
 func (g *group) propose(term uint64, e *entry) error {
 	data, err := e.encode()
 	if err != nil {
@@ -108,8 +109,9 @@ func (g *group) propose(term uint64, e *entry) error {
 	return err
 }
 
-// readCalls orders the commands of another node. First it ends that node's earlier stream, and waits until all that came
-// through it is answered. Then it tells the node up to which entry it has to look for answers.
+// readCalls serves a follower's command stream. It first closes that follower's previous stream and waits
+// until every command from it has a result in the log. It then responds with the applied index, which the
+// follower must reach before it resends commands.
 func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 	t, router := g.term.Load(), numberIn(r.URL.Query().Get("router"))
 	if t == nil || t.number != numberIn(r.URL.Query().Get("term")) {
@@ -131,17 +133,17 @@ func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 	t.proposer.leave(in)
 }
 
-// follow keeps a connection to the leader until ctx ends.
+// follow maintains a command stream to the leader until ctx is done.
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
 		if p := g.peer(s.Leader); p != nil {
 			g.sendCalls(ctx, p, s.Term)
 		}
-		sleep(ctx, pollInterval) // A new leader needs a moment to begin.
+		sleep(ctx, pollInterval) // A new leader may not be accepting streams yet.
 	}
 }
 
-// remoteLeader is the leaderConn to another node.
+// remoteLeader implements leaderConn for a leader on another node.
 type remoteLeader struct{ *sendQueue[callFrame] }
 
 func (r remoteLeader) send(call *entity.Call, t host.CallID, seen uint64) {
@@ -154,12 +156,12 @@ func (g *group) sendCalls(ctx context.Context, leader *peer, term uint64) {
 	defer cancel()
 	conn, header, err := g.transport.openStream(ctx, leader.address(), fmt.Sprintf("/calls?term=%d&router=%d", term, g.router.id), downTimeout)
 	if err != nil {
-		return // If it lasts, checkLeaderContact notices.
+		return // checkLeaderContact detects persistent failures.
 	}
 	l := remoteLeader{newSendQueue[callFrame](maxPendingCalls)}
 	l.reset(true)
 	g.attach(ctx, numberIn(header.Get(indexField)), l)
-	_ = l.writeTo(ctx, conn, func(b []byte, all []callFrame) (_ []byte, err error) { // It begins again.
+	_ = l.writeTo(ctx, conn, func(b []byte, all []callFrame) (_ []byte, err error) { // The caller reconnects on error.
 		for i := 0; i < len(all) && err == nil; i++ {
 			b, err = appendFrame(b, all[i].appendTo)
 		}

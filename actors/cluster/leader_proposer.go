@@ -13,10 +13,10 @@ import (
 // router.
 type proposer struct {
 	registry *entity.Registry
-	propose  func(*entry) error // returns when the entry is applied here
+	propose  func(*entry) error // blocks until the entry is applied locally
 	signal   func([]*entity.Event)
 	signOuts *signOutLog
-	runner   interface { // is set before the first command
+	runner   interface { // set before the first command
 		SubmitWithID(*entity.Call, host.CallID)
 		Refuse(host.CallID, *entity.Error)
 	}
@@ -27,8 +27,8 @@ type proposer struct {
 
 // callStream tracks the unanswered commands from another node's router.
 type callStream struct {
-	open int    // are ordered, and not yet answered in the log
-	end  func() // ends its stream, without blocking; nil: it has none
+	open int    // submitted commands that have no result in the log yet
+	end  func() // closes the stream without blocking; nil once it is closed
 }
 
 // Append implements host.ReplicatedLog.
@@ -59,7 +59,8 @@ func (r *proposer) send(call *entity.Call, callID host.CallID, seen uint64) {
 	}
 }
 
-// takeOver returns the callStream of a router for a new stream, or nil if the earlier one is not finished yet.
+// takeOver registers a new stream for router. If the previous stream is still open or has pending
+// commands, takeOver closes it and returns nil, and the caller must retry.
 func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,7 +77,7 @@ func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	return r.streams[router]
 }
 
-// leave is called after the last frame of a stream.
+// leave marks a stream as closed. Call it after the last frame.
 func (r *proposer) leave(in *callStream) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,7 +95,7 @@ func (t callFrame) appendTo(b []byte) ([]byte, error) {
 	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, t.number), t.seen), call...), err
 }
 
-// submitFrame takes a frame.
+// submitFrame decodes a callFrame and submits its command.
 func (r *proposer) submitFrame(in *callStream, router uint64, frame []byte) error {
 	if len(frame) < 16 {
 		return errMalformed

@@ -14,15 +14,16 @@ import (
 // membership lists the members of a cluster. It is one row of the store, which a log entry replaces
 // as a whole.
 type membership struct {
-	Cluster     uint64             `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
-	Replaces    uint64             `json:"replaces,omitempty"` // the cluster from which it was recovered
-	Contract    uint32             `json:"contract"`           // the lowest entity.Contract that a member may have
+	Cluster     uint64             `json:"cluster"`            // the store's incarnation; a restored store no longer matches
+	Replaces    uint64             `json:"replaces,omitempty"` // ID of the cluster that this one was recovered from
+	Contract    uint32             `json:"contract"`           // the minimum entity.Contract required of members
 	Members     []member           `json:"members"`
-	Removed     []uint64           `json:"removed,omitempty"` // the last maxRemoved
+	Removed     []uint64           `json:"removed,omitempty"` // IDs of the last maxRemoved removed members
 	Invitations []invitationRecord `json:"invitations,omitempty"`
 }
 
-// A member is a data folder: one that comes back empty is another member, because it has forgotten what it has promised.
+// member describes one node. Its ID is tied to the data directory: a node that restarts with an empty
+// directory has lost its Raft votes and log, so it must join as a new member.
 type member struct {
 	ID    uint64 `json:"id"`
 	Name  string `json:"name"`
@@ -32,24 +33,26 @@ type member struct {
 
 // invitationRecord is the stored form of an invitation.
 type invitationRecord struct {
-	Hash   []byte    `json:"hash"` // of its secret
+	Hash   []byte    `json:"hash"` // SHA-256 of the secret
 	Until  time.Time `json:"until"`
-	UsedBy uint64    `json:"used_by,omitempty"` // who may use it again, after a join that was interrupted
+	UsedBy uint64    `json:"used_by,omitempty"` // the node that used the invitation, which may retry its join
 }
 
 const (
-	// maxMembers bounds a cluster, because the leader sends everything to each of them.
+	// maxMembers limits the cluster size, because the leader sends every entry to every member.
 	maxMembers = 16
-	// maxRemoved bounds the members who are told that they were removed. Raft ignores older ones.
+	// maxRemoved is the number of removed members that are remembered, so that they can be notified if
+	// they reconnect. Raft simply ignores members removed earlier.
 	maxRemoved = 256
-	// maxInvitations bounds those that have not expired.
+	// maxInvitations limits the number of unexpired invitations.
 	maxInvitations = 64
 )
 
-// The names of the cluster's rows.
+// Names of the rows that store the membership and the last applied entry.
 const membershipRow, appliedRow = "roster", "applied"
 
-// readMembership returns the membership of a store and the last entry that it has, or nil if the store is in no cluster.
+// readMembership returns a store's membership and last applied entry. The membership is nil if the store
+// does not belong to a cluster.
 func readMembership(rows entity.Reader, incarnation uint64) (*membership, raft.EntryID, error) {
 	text, err := entity.ReadClusterRow(rows, membershipRow)
 	place, placeErr := entity.ReadClusterRow(rows, appliedRow)
@@ -58,7 +61,7 @@ func readMembership(rows entity.Reader, incarnation uint64) (*membership, raft.E
 	}
 	r, err := decodeMembership(text)
 	if err != nil || len(place) != 16 {
-		return nil, raft.EntryID{}, errors.New("the store's rows about its cluster are damaged")
+		return nil, raft.EntryID{}, errors.New("the store's cluster metadata is corrupted")
 	}
 	if r.Cluster != incarnation {
 		return nil, raft.EntryID{}, nil
@@ -71,7 +74,7 @@ func appliedWrite(p raft.EntryID) entity.Write {
 }
 
 func (r *membership) text() []byte {
-	text, _ := json.Marshal(r) // It cannot fail.
+	text, _ := json.Marshal(r) // Encoding this type cannot fail.
 	return text
 }
 
@@ -79,7 +82,7 @@ func (r *membership) clone() *membership {
 	return &membership{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
 }
 
-// find returns a member, or nil.
+// find returns the first matching member, or nil.
 func (r *membership) find(is func(member) bool) *member {
 	if i := slices.IndexFunc(r.Members, is); i >= 0 {
 		return &r.Members[i]
@@ -95,7 +98,7 @@ func (r *membership) byName(name string) *member {
 	return r.find(func(m member) bool { return m.Name == name })
 }
 
-// ids returns the members with a vote, or those without.
+// ids returns the IDs of the voters, or of the learners if voters is false.
 func (r *membership) ids(voters bool) (ids []uint64) {
 	for _, m := range r.Members {
 		if m.Voter == voters {
@@ -105,7 +108,8 @@ func (r *membership) ids(voters bool) (ids []uint64) {
 	return ids
 }
 
-// spare returns by how many the voters of whom something is true are more than a majority; negative: they are none.
+// spare returns the number of matching voters minus the quorum size. A negative result means that they do
+// not form a quorum.
 func (r *membership) spare(is func(id uint64) bool) int {
 	voters := r.ids(true)
 	majority := len(voters)/2 + 1
@@ -119,7 +123,7 @@ func (r *membership) without(id uint64) *membership {
 	return next
 }
 
-// decodeMembership returns nil for no text.
+// decodeMembership decodes a membership from JSON. It returns nil if text is empty.
 func decodeMembership(text []byte) (*membership, error) {
 	if len(text) == 0 {
 		return nil, nil

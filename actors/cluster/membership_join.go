@@ -25,9 +25,10 @@ import (
 	"kith/storage/keyfile"
 )
 
-// An invitation lets one node join within an hour. As text it is a prefix and, in base64, pin(32) secret(16) address crc(1).
+// invitation allows one node to join within an hour. Its text form is invitationPrefix followed by the
+// base64 encoding of pin(32) secret(16) address crc(1).
 type invitation struct {
-	pin    [sha256.Size]byte // of the cluster's key, so that the secret goes to nobody else
+	pin    [sha256.Size]byte // hash of the cluster's public key, verified before the secret is sent
 	secret []byte
 	addr   string
 }
@@ -53,11 +54,11 @@ func parseInvitation(text string) (i invitation, err error) {
 	if end := len(b) - 1; err == nil && end > sha256.Size+secretBytes && b[end] == byte(crc32.ChecksumIEEE(b[:end])) {
 		return invitation{[sha256.Size]byte(b), b[sha256.Size:][:secretBytes], string(b[sha256.Size+secretBytes : end])}, nil
 	}
-	return i, errors.New("cluster.join: the invitation is not whole; copy it again")
+	return i, errors.New("cluster.join: the invitation is incomplete or mistyped; copy it again")
 }
 
-// Invite returns an invitation for one node. A single server first becomes a cluster of one, which listens at an address
-// if its settings have none.
+// Invite returns an invitation for one node. A single server first becomes a one-node cluster, using the
+// listen address unless cluster.listen is configured.
 func (n *Node) Invite(listen string) (string, error) {
 	if err := n.bootstrap(listen, nil, 0); err != nil {
 		return "", err
@@ -69,8 +70,9 @@ func (n *Node) Invite(listen string) (string, error) {
 	return i.String(), err
 }
 
-// bootstrap makes a single server a cluster of one. Commits go on meanwhile. Those that are not in the log yet are in every
-// copy of the store, because nobody can join before the host has changed over.
+// bootstrap turns a single server into a one-node cluster without pausing commits. Commits that bypass the
+// Raft log during the switch are still in every snapshot, because no node can join until the host has
+// switched to the log.
 func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error) {
 	n.bootstrapMu.Lock()
 	defer n.bootstrapMu.Unlock()
@@ -101,11 +103,11 @@ func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error)
 	g.serve()
 	g.machine.mu.Unlock()
 	g.begin()
-	n.Log.Info("this server is now the first node of a cluster", "node", n.Settings.name(), "address", g.transport.addr)
+	n.Log.Info("cluster created", "node", n.Settings.name(), "address", g.transport.addr)
 	return nil
 }
 
-// bootstrapStore makes a store the first snapshot of a group of one.
+// bootstrapStore marks db as the initial snapshot of a one-node Raft group.
 func bootstrapStore(db *storage.DB, first member, replaces uint64) error {
 	first.Voter = true
 	r := &membership{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}}
@@ -118,8 +120,8 @@ type joinRequest struct {
 	Name     string
 	Addr     string
 	Contract uint32
-	Secret   []byte // of its invitation
-	HasKey   bool   // set by the member that gets it
+	Secret   []byte // from the invitation
+	HasKey   bool   // the sender has the cluster key; set by the receiver
 }
 
 // joinResponse holds the data that a new member needs besides the store.
@@ -127,10 +129,11 @@ type joinResponse struct {
 	Cluster uint64
 	Key     []byte
 	Addrs   []string
-	Files   map[string][]byte // by their paths in the data folder
+	Files   map[string][]byte // keyed by path relative to the data directory
 }
 
-// handleJoin answers a join request.
+// handleJoin asks the leader to admit a node, and returns the cluster key, peer addresses and shared
+// files.
 func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error) {
 	if a.HasKey = g.transport.isMember(r.TLS); !a.HasKey {
 		select {
@@ -164,8 +167,8 @@ func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error)
 	return given, errors.Join(errs...)
 }
 
-// Prepare is called before the store is opened. It lets an empty folder join its cluster, and fetches a copy of the
-// store if the node needs one. It waits for the other nodes until ctx ends.
+// Prepare joins the configured cluster if the data directory is empty, and fetches a snapshot if the node
+// needs one. It retries until ctx is done. Call it before opening the store.
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
 	c, err := f.readIdentity()
 	hasStore, storeErr := storage.IsStore(f.Store)
@@ -176,13 +179,13 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 	case c != nil && c.Recovered && hasStore:
 		return nil
 	case hasStore && len(s.Join) > 0 && !s.isFounder():
-		return fmt.Errorf("%s has a store that belongs to no cluster, and joining would replace it. Use an empty data folder; "+
-			"or, to found a cluster with this store, set cluster.founder = %q", f.Data, s.name())
-	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.isFounder()): // With an identity, it has tried to join.
+		return fmt.Errorf("%s contains a standalone store, and joining would replace it. Use an empty data directory, "+
+			"or create a cluster from this store by setting cluster.founder = %q", f.Data, s.name())
+	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.isFounder()): // A non-nil c means that a join was attempted.
 		return nil
 	case len(s.Join) == 0:
-		return fmt.Errorf("%s has no store, and this node would serve an empty one. To join a cluster, set cluster.join to an invitation "+
-			"from kith cluster invite; to found one, set cluster.founder = %q", f.Data, s.name())
+		return fmt.Errorf("%s has no store, so this node would start with no data. To join a cluster, set cluster.join to an invitation "+
+			"from kith cluster invite; to create a cluster, set cluster.founder = %q", f.Data, s.name())
 	default:
 		if c, err = join(ctx, s, f, c, log); c == nil {
 			return err
@@ -197,30 +200,33 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 	return nil
 }
 
-// checkSettings refuses a folder whose cluster is not the one of the invitation or the secret in the settings.
+// checkSettings returns an error if the configured invitation or secret belongs to a different cluster
+// than the data directory.
 func (c *identity) checkSettings(s Settings, f Folders) error {
 	if c == nil || c.Key == nil || len(s.Join) == 0 && s.SecretFile == "" {
 		return nil
 	}
 	meant, _, _, err := joinTransport(s)
 	if err == nil && meant.pin != pinOf(ed25519.NewKeyFromSeed(c.Key)) {
-		return fmt.Errorf("%s belongs to another cluster than cluster.join or cluster.secret_file does. Start this node on its own data folder, "+
-			"or on a new one; if the folder is the right one, correct or remove these settings", f.Data)
+		return fmt.Errorf("%s belongs to a different cluster than the one in cluster.join or cluster.secret_file. Use this node's own data directory "+
+			"or an empty one; if the directory is correct, fix or remove these settings", f.Data)
 	}
 	return err
 }
 
-// bootstrapDelay is for how long a founder with an empty folder looks for a cluster that it has belonged to.
+// bootstrapDelay is how long a founder with an empty data directory looks for an existing cluster before
+// it creates one.
 const bootstrapDelay = 3 * time.Second
 
-// join returns the identity of a new member, or nil if this node is to found the cluster.
+// join joins a cluster and returns the new member's identity. It returns nil, nil if this node should
+// bootstrap the cluster instead.
 func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Logger) (*identity, error) {
 	l, addrs, secret, err := joinTransport(s)
 	if err != nil {
 		return nil, err
 	}
 	defer l.close()
-	if c == nil { // It is written first, so that an interrupted join goes on as the same member.
+	if c == nil { // Persist the ID first, so that an interrupted join resumes as the same member.
 		c = &identity{ID: newID()}
 		err = f.writeIdentity(c)
 	}
@@ -240,7 +246,7 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	}
 	for path, text := range given.Files {
 		if !filepath.IsLocal(path) {
-			return nil, fmt.Errorf("the cluster sends the file %s, which is outside of the data folder", path)
+			return nil, fmt.Errorf("the cluster sent a file path outside the data directory: %s", path)
 		}
 		path = filepath.Join(f.Data, path)
 		if err := cmp.Or(keyfile.MakeFolder(filepath.Dir(path)), keyfile.Replace(path, text)); err != nil {
@@ -258,7 +264,8 @@ func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Log
 	return c, nil
 }
 
-// freeAddress makes sure that a node can listen before it becomes a member, and chooses a port if the address has none.
+// freeAddress checks that the node can listen on addr. It returns addr, with port 0 replaced by a free
+// port.
 func freeAddress(addr string) (string, error) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -282,10 +289,12 @@ func joinTransport(s Settings) (l *transport, addrs []string, secret []byte, err
 	return l, s.Join, nil, err
 }
 
-// nameConflictTimeout is how long a node tries to take the place of one with its name, which may have been stopped just now.
+// nameConflictTimeout is how long a joining node retries while its name is in use. The member with that
+// name may have only just stopped.
 const nameConflictTimeout = 2 * downTimeout
 
-// requestJoin asks until a node admits or refuses it. It returns neither an admission nor an error if a founder finds nobody.
+// requestJoin retries until a node accepts or rejects the request. If founds is true and no node responds
+// within bootstrapDelay, it returns nil, nil.
 func requestJoin(ctx context.Context, l *transport, addrs []string, a joinRequest, founds bool, log *slog.Logger) (*joinResponse, error) {
 	for began, said := time.Now(), false; ; said = true {
 		var last error
@@ -309,7 +318,7 @@ func requestJoin(ctx context.Context, l *transport, addrs []string, a joinReques
 			return nil, nil
 		}
 		if !said {
-			log.Info("waiting for a node of the cluster to let this one join", "addresses", addrs, "error", last)
+			log.Info("waiting to join the cluster", "addresses", addrs, "error", last)
 		}
 		if !sleep(ctx, heartbeatInterval) {
 			return nil, fmt.Errorf("join the cluster: %w", last)

@@ -11,7 +11,7 @@ import (
 	"kith/actors/entity"
 )
 
-// This file has what only the leader decides: who is a member, who votes, and who leads next.
+// This file implements the leader's side of membership changes and leadership transfers.
 
 // manageMembers keeps the membership up to date until the term ends.
 func (t *term) manageMembers() {
@@ -20,17 +20,17 @@ func (t *term) manageMembers() {
 			t.transferLeadership()
 		}
 		if err := t.updateMembership(); err != nil && t.ctx.Err() == nil {
-			t.Log.Warn("the list of the cluster's nodes cannot be changed", "error", err)
+			t.Log.Warn("failed to update cluster membership", "error", err)
 		}
 		if time.Since(compared) >= compareInterval {
 			compared = time.Now()
 			shard := uint32(compared.Unix()/int64(compareInterval.Seconds())) % entity.Shards
-			_ = t.propose(t.number, &entry{compare: []uint32{shard, nodeShard}}) // The next leader goes on.
+			_ = t.propose(t.number, &entry{compare: []uint32{shard, nodeShard}}) // If leadership is lost, the next leader continues the checks.
 		}
 	}
 }
 
-// transferLeadership asks a voter that is fit to lead, and reports whether there is one.
+// transferLeadership starts a transfer to a healthy voter. It returns false if no such voter exists.
 func (g *group) transferLeadership() bool {
 	fit := slices.DeleteFunc(g.machine.membership.Load().ids(true), func(id uint64) bool {
 		p := g.heartbeatOf(id)
@@ -39,7 +39,8 @@ func (g *group) transferLeadership() bool {
 	return len(fit) > 0 && g.member.TransferLeadership(fit...)
 }
 
-// updateMembership gives a vote to a node that has caught up, and notes new names, addresses and versions.
+// updateMembership promotes a learner that has caught up, and records changes to members' names, addresses
+// and versions.
 func (t *term) updateMembership() error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
@@ -64,10 +65,11 @@ func (t *term) updateMembership() error {
 		}
 	}
 	next.Contract = max(now.Contract, contract)
-	// Two voters stop when either does, which is worse than one. So votes are given when that leads to an odd number.
+	// Promote a learner only if an odd number of voters can be reached. Two voters are less available than
+	// one, because losing either loses the quorum.
 	if voters := len(now.ids(true)); voters < t.Settings.Voters && len(fit) > voters%2 {
 		fit[0].Voter = true
-		t.Log.Info("a node gets a vote", "node", fit[0].Name)
+		t.Log.Info("promoting node to voter", "node", fit[0].Name)
 		return t.change(fit[0].ID, raft.Voter, next)
 	}
 	if bytes.Equal(next.text(), now.text()) {
@@ -83,7 +85,7 @@ func (g *group) addrOf(id uint64) string {
 	return ""
 }
 
-// change gives a member another role. changing is held.
+// change proposes a new role for a member and waits until it is applied. The caller must hold changeMu.
 func (t *term) change(id uint64, role raft.Role, next *membership) error {
 	data, err := (&entry{membership: next}).encode()
 	if err != nil {
@@ -106,7 +108,7 @@ func (t *term) invite(i invitationRecord) (none struct{}, err error) {
 	return none, lostAsRefusal(t.propose(t.number, &entry{membership: next}))
 }
 
-// admit adds a member without a vote. One that has the name of a member that is away takes its place.
+// admit adds a node as a learner. If a member with the same name is down, the new node replaces it.
 func (t *term) admit(a joinRequest) (none struct{}, err error) {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
@@ -130,7 +132,7 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 	case namesake != nil && (namesake.ID == t.identity.ID || t.peer(namesake.ID).silence() < downTimeout):
 		return none, errNodeNameInUse.With(a.Name)
 	case namesake != nil:
-		t.Log.Warn("a node has come back with an empty folder, and joins as a new one", "node", a.Name)
+		t.Log.Warn("replacing node that rejoined with an empty data directory", "node", a.Name)
 		old := namesake.ID
 		if err := t.change(old, raft.Removed, t.machine.membership.Load().without(old)); err != nil {
 			return none, err
@@ -140,7 +142,7 @@ func (t *term) admit(a joinRequest) (none struct{}, err error) {
 		return none, errTooManyNodes.With(maxMembers)
 	}
 	next.Members = append(next.Members, member{ID: a.ID, Name: a.Name, Addr: a.Addr})
-	t.Log.Info("a node joins", "node", a.Name, "address", a.Addr)
+	t.Log.Info("adding node", "node", a.Name, "address", a.Addr)
 	return none, t.change(a.ID, raft.Learner, next)
 }
 
@@ -162,10 +164,10 @@ func (t *term) transferLeadershipTo(name string) (none struct{}, err error) {
 	if err := t.stepDown(func() bool { return t.member.TransferLeadership(m.ID) }); err != nil {
 		return none, err
 	}
-	return none, errNoLeader // So the next leader says whether it is the one.
+	return none, errNoLeader // Makes the caller retry on the new leader, which verifies the transfer.
 }
 
-// stepDown returns nil when the term has ended.
+// stepDown calls handOver repeatedly until the term ends. It fails after transferTimeout.
 func (t *term) stepDown(handOver func() bool) error {
 	ctx, cancel := context.WithTimeout(t.ctx, transferTimeout)
 	defer cancel()
@@ -178,7 +180,8 @@ func (t *term) stepDown(handOver func() bool) error {
 	return nil
 }
 
-// compareAll has all nodes add up their whole stores, and returns an entry that is not after the one that says so.
+// compareAll proposes an entry that makes every node hash its entire store. It returns a lower bound for
+// that entry's index.
 func (t *term) compareAll(struct{}) (uint64, error) {
 	shards, before := []uint32{nodeShard}, t.member.Status().Applied.Index
 	for shard := range uint32(entity.Shards) {
@@ -187,13 +190,13 @@ func (t *term) compareAll(struct{}) (uint64, error) {
 	return before + 1, lostAsRefusal(t.propose(t.number, &entry{compare: shards}))
 }
 
-// Remove takes a node out of the cluster for ever.
+// Remove permanently removes the named node from the cluster.
 func (n *Node) Remove(name string) error {
 	_, err := n.rpcs.remove(name)
 	return err
 }
 
-// TransferLeadership returns when a node leads.
+// TransferLeadership makes the named node the leader and waits for the transfer to complete.
 func (n *Node) TransferLeadership(name string) error {
 	_, err := n.rpcs.lead(name)
 	return err

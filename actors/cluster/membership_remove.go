@@ -30,13 +30,13 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, errQuorumAtRisk.With(name)
 	}
 	if m.ID != t.identity.ID {
-		t.Log.Info("a node is removed", "node", name)
+		t.Log.Info("removing node", "node", name)
 		return none, t.change(m.ID, raft.Removed, next)
 	}
 	if err := t.stepDown(t.transferLeadership); err != nil {
 		return none, err
 	}
-	return none, errNoLeader // So it is asked of the next leader.
+	return none, errNoLeader // Makes the caller retry on the new leader.
 }
 
 // fileSync is a request that the voters fetch all files up to a log entry.
@@ -47,17 +47,19 @@ type fileSync struct {
 
 const (
 	fileSyncPath = "/stock"
-	// fileSyncTimeout is how long a removal waits for that. It goes on afterwards, and counts for the next attempt.
+	// fileSyncTimeout is how long a removal waits for a file sync. The sync continues after a timeout, so
+	// a retry does not start over.
 	fileSyncTimeout = 20 * time.Second
 )
 
-// drainFiles waits until the voters that stay have all files of a running one: a file is only certain to be on most voters, so two
-// removals could take all its copies. It returns the membership for which that holds.
+// drainFiles waits until a quorum of the remaining voters has every file, and returns the membership that
+// it checked. A file is only guaranteed to be on a quorum, so without this step two removals could lose
+// every copy.
 func (t *term) drainFiles(name string) (*membership, error) {
 	now := t.machine.membership.Load()
 	m, present := now.byName(name), t.probeMembers(now.ids(true))
 	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.without(m.ID).spare(present) < 0 {
-		return now, nil // Nothing can be had from it, or it is not removed in this term.
+		return now, nil // The node is down, or will not be removed in this term.
 	}
 	s := t.fileSync.Load()
 	first := s == nil || s.of != now
@@ -66,12 +68,13 @@ func (t *term) drainFiles(name string) (*membership, error) {
 		t.fileSync.Store(s)
 	}
 	has := func(id uint64) bool { p := t.heartbeatOf(id); return p != nil && p.FilesAt >= s.entry && p.HasFiles }
-	// A look that is running, or has counted, is not begun again: it may take longer than an attempt.
+	// Do not restart a sync that is running or complete, because it may take longer than one removal
+	// attempt.
 	needsLook := func(id uint64) bool { p := t.heartbeatOf(id); return first || p != nil && p.HasFiles && !has(id) }
 	if needsLook(t.identity.ID) {
 		t.OnReconnect()
 	}
-	_ = t.onQuorum(func(p *peer) error { // Their heartbeats say what has come of it.
+	_ = t.onQuorum(func(p *peer) error { // Peers report the result in their heartbeats.
 		if !needsLook(p.id) {
 			return nil
 		}
@@ -88,14 +91,15 @@ func (t *term) drainFiles(name string) (*membership, error) {
 	return now, nil
 }
 
-// handleFileSync is the other side of drainFiles and notifyMissedObject.
+// handleFileSync starts a file sync at the request of a peer's drainFiles or notifyMissedObject.
 func (g *group) handleFileSync(*http.Request, struct{}) (none struct{}, err error) {
 	g.OnReconnect()
 	return none, nil
 }
 
-// probeMembers asks members whether they are running and not about to stop, and returns who has said so. A heartbeat cannot tell: the
-// last one of a node that has stopped counts for livenessTimeout.
+// probeMembers contacts the given members and returns a predicate that is true for members that are
+// running and not shutting down. Heartbeats are not enough, because a stopped node still looks alive for
+// livenessTimeout.
 func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 	ctx, cancel := context.WithTimeout(g.ctx, livenessTimeout)
 	defer cancel()
@@ -103,7 +107,7 @@ func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 	answered := make([]bool, len(ids))
 	for i, id := range ids {
 		if p := g.peer(id); p != nil && p.alive() {
-			asking.Go(func() { answered[i] = g.transport.call(ctx, p.address(), probePath, struct{}{}, &struct{}{}) == nil }) // It ends with ctx.
+			asking.Go(func() { answered[i] = g.transport.call(ctx, p.address(), probePath, struct{}{}, &struct{}{}) == nil }) // Exits when ctx is done.
 		} else if id == g.identity.ID {
 			answered[i] = g.stays()
 		}
@@ -116,7 +120,7 @@ const probePath = "/present"
 
 func (g *group) stays() bool { return !g.leaving.Load() && !g.failed.Load() }
 
-// handleProbe is the other side of probeMembers.
+// handleProbe responds to a peer's probeMembers.
 func (g *group) handleProbe(*http.Request, struct{}) (none struct{}, err error) {
 	if !g.stays() {
 		return none, entity.ErrServerStopping

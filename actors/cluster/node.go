@@ -17,7 +17,7 @@ import (
 	"kith/storage"
 )
 
-// Config has the parts of a Node.
+// Config holds a Node's settings, dependencies and callbacks.
 type Config struct {
 	Settings Settings
 	Folders  Folders
@@ -25,51 +25,56 @@ type Config struct {
 	Version  string
 	Sessions Sessions
 
-	// These are only called in a cluster, and only after Begin.
+	// The next three callbacks are called only in a cluster, and only after Begin.
 
-	// OnLead is called when this node has begun to lead, before it takes commands. ctx ends when it leads no more.
+	// OnLead is called when this node becomes the leader, before it accepts commands. ctx is canceled when
+	// the node loses leadership.
 	OnLead func(ctx context.Context, h *host.Host)
-	// OnStepDown is called when it leads no more.
+	// OnStepDown is called after this node loses leadership.
 	OnStepDown func()
-	// Describe adds to the node's heartbeat.
+	// Describe returns the server details to include in heartbeats.
 	Describe func() NodeInfo
 
-	// These are called at any time, and must not block.
+	// The remaining callbacks may be called at any time, and must not block.
 
-	// OnReconnect is called when a stream from another node has begun, or this one is in touch again: it may have missed something.
+	// OnReconnect is called when this node may have missed updates from its peers, such as after a stream
+	// reconnects or leader contact is restored.
 	OnReconnect func()
-	// Fail is called when the node cannot go on. With ErrBehind it has to be started again.
+	// Fail is called when the node must shut down. If the error is ErrBehind, the caller should restart
+	// the node.
 	Fail func(error)
 }
 
-// A Node runs the calls of one server, wherever the entities are: here while it is alone or leads, and otherwise at the leader.
+// Node routes a server's calls. It runs commands locally on a single server or a leader, and otherwise
+// forwards them to the leader.
 type Node struct {
 	Config
 	*host.Reader
 	Log      *slog.Logger
 	Registry *entity.Registry
 
-	clock      host.Clock // of its machine
+	clock      host.Clock // the local machine's clock
 	routes     *http.ServeMux
-	standalone atomic.Pointer[host.Host] // nil: commands go through the group
-	host       atomic.Pointer[host.Host] // nil: another node leads
-	group      atomic.Pointer[group]     // nil: it is a single server
+	standalone atomic.Pointer[host.Host] // nil once commands go through Raft
+	host       atomic.Pointer[host.Host] // nil on a follower
+	group      atomic.Pointer[group]     // nil on a single server
 	begun      atomic.Bool
 
-	bootstrapMu sync.Mutex // held to found a group, and to stop
+	bootstrapMu sync.Mutex // serializes bootstrap and Leave
 	leaving     atomic.Bool
 
 	rpcs leaderRPCs
 }
 
-// New returns a Node that does nothing yet.
+// New returns an idle Node. Call Open and then Begin to start it.
 func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 	n := &Node{Config: cfg, Registry: registry, Log: log, routes: http.NewServeMux()}
 	n.rpcs.register(n)
 	return n
 }
 
-// Open lets the node answer queries. A single server also runs commands from now on, and a member of a cluster after Begin.
+// Open starts serving queries. A single server also accepts commands immediately, while a cluster member
+// waits for Begin.
 func (n *Node) Open(cfg host.Config) (err error) {
 	cfg.Storage, cfg.Full, cfg.OthersIndexed = n.DB, n.full, func() (uint64, bool) {
 		if g := n.group.Load(); g != nil {
@@ -101,7 +106,8 @@ func (n *Node) Open(cfg host.Config) (err error) {
 	return nil
 }
 
-// full is host.Config.Full. In a cluster it is about a majority: a leader whose own disk is full hands over.
+// full implements host.Config.Full. A cluster is full only if no quorum has free space, because a leader
+// with a full disk transfers leadership.
 func (n *Node) full() bool {
 	if g := n.group.Load(); g != nil {
 		return g.lowDisks.Load()
@@ -109,7 +115,8 @@ func (n *Node) full() bool {
 	return n.DB.Low()
 }
 
-// Begin lets a member lead and serve. It founds the cluster if the settings say so.
+// Begin allows a cluster member to lead and to serve clients. It bootstraps a new cluster if the node is
+// the configured founder or has just been recovered.
 func (n *Node) Begin() error {
 	n.begun.Store(true)
 	if g := n.group.Load(); g != nil {
@@ -129,13 +136,14 @@ func (n *Node) Begin() error {
 // Clustered reports whether the node is a member of a cluster.
 func (n *Node) Clustered() bool { return n.group.Load() != nil }
 
-// Applied returns the last entry in the store of a member.
+// Applied returns the index of the last applied log entry. The node must be a cluster member.
 func (n *Node) Applied() uint64 { return n.group.Load().member.Status().Applied.Index }
 
-// Leading returns the host that runs the entities, or nil if another node does.
+// Leading returns the host that runs the entities, or nil on a follower.
 func (n *Node) Leading() *host.Host { return n.host.Load() }
 
-// SharedKey returns a secret for a purpose that all members have and no backup has, or nil on a single server.
+// SharedKey derives a 32-byte key for the given purpose. The key is the same on all members and is not
+// included in backups. It is nil on a single server.
 func (n *Node) SharedKey(purpose string) []byte {
 	g := n.group.Load()
 	if g == nil {
@@ -145,8 +153,8 @@ func (n *Node) SharedKey(purpose string) []byte {
 	return key[:]
 }
 
-// Submit runs a call, and calls done with its result once that is durable. done must not block. A query sees everything
-// that any node has acknowledged before.
+// Submit runs a call and passes its result to done once the result is durable. done must not block.
+// Queries are linearizable: they see every write that any node has acknowledged.
 func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 	if n.standalone.Load() != nil || !call.Method.ReadOnly() {
 		n.SubmitLocal(call, done)
@@ -162,7 +170,8 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 	})
 }
 
-// SubmitLocal is Submit for a caller that stays with this node: a query sees everything that this one has acknowledged, and asks no other.
+// SubmitLocal is like Submit, but queries do not contact the leader and are only guaranteed to see writes
+// acknowledged by this node. Use it for clients that stay connected to one node.
 func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 	if h := n.standalone.Load(); h != nil {
 		h.Submit(call, done)
@@ -203,7 +212,7 @@ func (n *Node) readIndex(then func(refused *entity.Error)) {
 	}
 }
 
-// CatchUp returns nil when this node's store has everything that any node has acknowledged before.
+// CatchUp waits until the local store contains every write that any node acknowledged before the call.
 func (n *Node) CatchUp() error {
 	result := make(chan *entity.Error, 1)
 	n.readIndex(func(refused *entity.Error) { result <- refused })
@@ -220,15 +229,16 @@ func (n *Node) Ready() error {
 		return nil
 	}
 	if !g.hadContact.Load() || g.sinceLeaderContact() > livenessTimeout {
-		return errors.New("this node has no leader, or is still catching up with it; kith cluster status says more")
+		return errors.New("this node has no leader or is still catching up; see kith cluster status")
 	}
 	return nil
 }
 
-// transferTimeout bounds the wait for another node to take the lead. Raft gives an attempt half a second.
+// transferTimeout limits the wait for a leadership transfer. Raft aborts each attempt after 500 ms.
 const transferTimeout = 2 * time.Second
 
-// Leave hands the lead over, if this node has it and another one can take it. It is the first step of stopping.
+// Leave is the first step of shutdown. If this node is the leader, it tries to transfer leadership to a
+// healthy voter.
 func (n *Node) Leave() {
 	n.bootstrapMu.Lock()
 	defer n.bootstrapMu.Unlock()
@@ -239,7 +249,7 @@ func (n *Node) Leave() {
 	}
 }
 
-// Stop waits until all calls have been answered or ctx ends, and stops.
+// Stop waits until all pending calls complete or ctx is done, and then stops the node.
 func (n *Node) Stop(ctx context.Context) (err error) {
 	n.Leave()
 	g := n.group.Load()

@@ -17,55 +17,58 @@ import (
 	"kith/actors/entity"
 )
 
-// A peer is another node, and the two streams to it.
+// peer holds the state of another node, including the Raft and gossip streams to it.
 type peer struct {
 	id       uint64
 	addr     atomic.Pointer[string]
-	listed   atomic.Pointer[string] // its address in the last membership; nil: it was in none
+	listed   atomic.Pointer[string] // address in the latest membership; nil if never listed
 	messages *sendQueue[*raft.Message]
 	gossip   *sendQueue[gossip]
-	ctx      context.Context // ends when it is removed
+	ctx      context.Context // canceled when the peer is removed
 	remove   context.CancelFunc
 
-	since         time.Time                         // when this node began to listen for it
-	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil: not yet
-	failure       atomic.Pointer[error]             // why the stream for Raft cannot be opened; nil: it is open
-	missed        atomic.Bool                       // an object of this node has not reached it, and it does not know yet
+	since         time.Time                         // when this node learned of the peer
+	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil until the first heartbeat
+	failure       atomic.Pointer[error]             // last error of the Raft stream; nil while connected
+	missed        atomic.Bool                       // the peer missed an object and has not been notified yet
 
-	reading sync.Mutex // held while its notes are read; guards what is below
+	reading sync.Mutex // held while reading the gossip stream; guards the fields below
 	present map[entity.PresenceChange]uint64
-	stream  uint64 // counts its streams of notes; present says which has last named somebody
+	stream  uint64 // gossip stream generation; present stores the generation that last reported each user
 	reader  atomic.Pointer[context.CancelFunc]
 }
 
 const (
-	// redialAfter is the pause between two attempts to open a stream.
+	// redialAfter is the delay between attempts to open a stream.
 	redialAfter = 200 * time.Millisecond
-	// maxWaitingBytes bounds what waits for one stream. Twice what Raft has on its way.
+	// maxWaitingBytes limits each stream's send queue. It is twice Raft's limit on in-flight bytes.
 	maxWaitingBytes = 32 << 20
 )
 
-// IsRemoved reports whether an error ends a node for good: it was removed, or given up.
+// IsRemoved reports whether err means that the node is permanently out of its cluster (ErrRemoved or
+// ErrAbandoned).
 func IsRemoved(err error) bool { return errors.Is(err, ErrRemoved) || errors.Is(err, ErrAbandoned) }
 
-// IsOrderlyStop reports whether an error is what the cluster has decided about a node. Nothing is broken then, so the node stops in order.
+// IsOrderlyStop reports whether err means that the node was removed or needs a snapshot. Neither is a
+// local failure, so the node can shut down gracefully.
 func IsOrderlyStop(err error) bool { return IsRemoved(err) || errors.Is(err, ErrBehind) }
 
-// ErrAbandoned ends a node whose cluster has been replaced by a recovered one.
-var ErrAbandoned = errors.New("kith cluster recover has given this node up for lost, and a new cluster has taken the place of its own. " +
-	"Its data folder may have messages that the new one lacks: move it aside, and let the node join with an empty one")
+// ErrAbandoned stops a node whose cluster has been replaced by kith cluster recover.
+var ErrAbandoned = errors.New("this node's cluster was replaced by kith cluster recover. " +
+	"The data directory may contain messages that the new cluster lacks; move it aside, and rejoin with an empty directory")
 
-// ErrRemoved ends a node that is no member any more.
-var ErrRemoved = errors.New("this node was removed from its cluster. Its data folder has everybody's data and the cluster's keys: save the backups in it, and delete it. " +
-	"With an empty one it can join again")
+// ErrRemoved stops a node that has been removed from its cluster.
+var ErrRemoved = errors.New("this node was removed from its cluster. Its data directory still contains all user data and the cluster's keys; save any backups stored there, and then delete it. " +
+	"The node can rejoin with an empty directory")
 
 func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
 
-// peer returns a peer, or nil.
+// peer returns the peer with the given ID, or nil.
 func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
 
-// ensurePeer returns the peer with an id, and begins its streams if it is new. It need not be in the membership: a node that was
-// away has to answer a leader that has joined since.
+// ensurePeer returns the peer with the given ID, creating it and starting its streams if needed. The peer
+// does not have to be in the local membership, because the current leader may have joined while this node
+// was down.
 func (g *group) ensurePeer(id uint64, addr string) *peer {
 	g.peersMu.Lock()
 	defer g.peersMu.Unlock()
@@ -92,7 +95,7 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 	return p
 }
 
-// syncPeers makes the peers those of a new membership.
+// syncPeers adds and removes peers to match a new membership.
 func (g *group) syncPeers(r *membership) {
 	for _, m := range r.Members {
 		if m.ID != g.identity.ID {
@@ -114,14 +117,16 @@ func (g *group) syncPeers(r *membership) {
 	}
 }
 
-// listedAt takes the address in a membership, if that has changed. Otherwise it may be older than the peer's own word.
+// listedAt records the peer's address from a membership. It switches to that address only if the address
+// has changed and the peer is down, because the address that the peer reported itself may be newer.
 func (p *peer) listedAt(addr string) {
 	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
 		p.addr.Store(&addr)
 	}
 }
 
-// rediscover looks for a peer that is away at the addresses of cluster.join. If all nodes have moved, nothing else says where they are.
+// rediscover looks for an unreachable peer at the addresses in cluster.join. This is the only way for
+// nodes to find each other after all their addresses have changed.
 func (g *group) rediscover(p *peer) {
 	for _, addr := range g.Settings.Join {
 		if p.alive() || isInvitation(addr) || addr == g.transport.addr || addr == *p.addr.Load() {
@@ -135,7 +140,7 @@ func (g *group) rediscover(p *peer) {
 	}
 }
 
-// redial runs a stream again and again, until ctx ends.
+// redial reruns stream whenever it returns, until ctx is done.
 func redial(ctx context.Context, stream func(context.Context)) {
 	for ctx.Err() == nil {
 		one, cancel := context.WithCancel(ctx)
@@ -145,7 +150,7 @@ func redial(ctx context.Context, stream func(context.Context)) {
 	}
 }
 
-// sleep reports whether ctx has lasted.
+// sleep waits for d. It returns false if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -155,7 +160,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// send is raft.Config.Send.
+// send implements raft.Config.Send.
 func (g *group) send(m *raft.Message) {
 	if p := g.peer(m.GetTo()); p != nil {
 		const overhead = 128
@@ -171,7 +176,7 @@ func (g *group) sendMessages(ctx context.Context, p *peer) {
 	conn, _, err := g.transport.openStream(ctx, p.address(), "/raft", connectTimeout)
 	if err == nil {
 		if p.failure.Swap(nil) != nil {
-			g.Log.Info("a node can be reached again", "node", g.nameOf(p.id))
+			g.Log.Info("node is reachable again", "node", g.nameOf(p.id))
 		}
 		p.messages.reset(true)
 		err = p.messages.writeTo(ctx, conn, func(b []byte, all []*raft.Message) (_ []byte, err error) {
@@ -188,7 +193,7 @@ func (g *group) sendMessages(ctx context.Context, p *peer) {
 	case statusOf(err) == http.StatusLocked:
 		g.fail(ErrAbandoned)
 	case p.failure.Swap(&err) == nil:
-		g.Log.Warn("a node cannot be reached", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
+		g.Log.Warn("node is unreachable", "node", g.nameOf(p.id), "address", *p.addr.Load(), "error", err)
 	}
 }
 
@@ -204,7 +209,7 @@ func (g *group) readMessages(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// sender returns the peer that opens a stream. Its own word says where it is now.
+// sender returns the peer that sent r, and updates its address from the request header.
 func (g *group) sender(r *http.Request) *peer {
 	addr := r.Header.Get(addrField)
 	p := g.ensurePeer(numberIn(r.Header.Get(fromField)), addr)
@@ -213,11 +218,11 @@ func (g *group) sender(r *http.Request) *peer {
 }
 
 func numberIn(text string) uint64 {
-	number, _ := strconv.ParseUint(text, 10, 64) // 0 is no member, no term and no entry.
+	number, _ := strconv.ParseUint(text, 10, 64) // Malformed input yields 0, which is not a valid ID, term or index.
 	return number
 }
 
-// ServeHTTP lets only members of this cluster past it, and those who ask to join.
+// ServeHTTP authenticates and routes peer requests. Non-members may only send join requests.
 func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !g.transport.isMember(r.TLS) {
 		limitUnauthenticated(w)
@@ -254,7 +259,7 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// nameOf returns what operators call a member.
+// nameOf returns a member's display name.
 func (g *group) nameOf(id uint64) string {
 	if m := g.machine.membership.Load().byID(id); m != nil {
 		return m.Name

@@ -10,19 +10,21 @@ import (
 	"kith/actors/pb"
 )
 
-// Sessions are the clients that are connected to this node. session.Hub has them.
+// Sessions represents the clients connected to this node. It is implemented by session.Hub.
 type Sessions interface {
-	// WatchPresence has moved called, without blocking, for everybody who comes or leaves from now on.
+	// WatchPresence registers a non-blocking callback for local presence changes.
 	WatchPresence(moved func(entity.PresenceChange))
-	// LocalPresence returns a presence change for everybody who is here.
+	// LocalPresence returns the current presence of every user connected to this node.
 	LocalPresence() []entity.PresenceChange
-	// ApplyRemotePresence takes a presence change on another node. For each node, coming and leaving alternate.
+	// ApplyRemotePresence applies a presence change from a peer. A user's joins and leaves on any one peer
+	// strictly alternate.
 	ApplyRemotePresence(entity.PresenceChange)
-	// SignalsLost says that signals may have been lost.
+	// SignalsLost notifies sessions that signals may have been dropped.
 	SignalsLost()
-	// DisconnectAll sends all clients to other nodes.
+	// DisconnectAll disconnects all clients so that they reconnect to other nodes.
 	DisconnectAll()
-	// SignedOutDevices returns which devices of its user an event signs out, or nil if none.
+	// SignedOutDevices returns a predicate matching the devices that an event signs out, or nil if the
+	// event is not a sign-out.
 	SignedOutDevices(*entity.Event) func(device string) bool
 }
 
@@ -34,25 +36,26 @@ type gossip struct {
 }
 
 const (
-	// presenceChangeBytes is about what a presence change takes.
+	// presenceChangeBytes is the estimated size of a queued presence change.
 	presenceChangeBytes = 64
-	// presenceBatchSize bounds the presence changes in one frame.
+	// presenceBatchSize limits the presence changes per frame during the initial sync.
 	presenceBatchSize = 4096
 )
 
-// broadcast adds a message to the streams to all peers.
+// broadcast queues a gossip message for every peer.
 func (g *group) broadcast(n gossip) {
 	for _, p := range *g.peers.Load() {
 		p.gossip.add(n, presenceChangeBytes+len(n.text))
 	}
 }
 
-// sendGossip begins each stream with everybody who is here. Moves that happen meanwhile come after that, so the last word
-// about each person is the right one.
+// sendGossip opens a gossip stream to p and sends the full local presence, followed by queued messages.
+// Changes made during the initial sync are sent after it, so the peer ends up with each user's latest
+// state.
 func (g *group) sendGossip(ctx context.Context, p *peer) {
 	conn, _, err := g.transport.openStream(ctx, p.address(), "/notes", connectTimeout)
 	if err != nil {
-		return // sendMessages reports it.
+		return // sendMessages logs connection failures.
 	}
 	p.gossip.reset(true)
 	defer p.gossip.reset(false)
@@ -66,7 +69,7 @@ func (g *group) sendGossip(ctx context.Context, p *peer) {
 	if _, err := conn.Write(appendGossip(b, encodeGossip(&pb.PeerMessage{Complete: true}))); err != nil {
 		return
 	}
-	_ = p.gossip.writeTo(ctx, conn, func(b []byte, all []gossip) ([]byte, error) { // It begins again.
+	_ = p.gossip.writeTo(ctx, conn, func(b []byte, all []gossip) ([]byte, error) { // The caller reconnects on error.
 		var moves []entity.PresenceChange
 		for _, n := range all {
 			if n.text == nil {
@@ -80,12 +83,12 @@ func (g *group) sendGossip(ctx context.Context, p *peer) {
 }
 
 func encodeGossip(n *pb.PeerMessage) gossip {
-	text, _ := n.MarshalVT() // It cannot fail.
+	text, _ := n.MarshalVT() // Encoding this type cannot fail.
 	return gossip{text: text}
 }
 
 func appendGossip(b []byte, n gossip) []byte {
-	b, _ = appendFrame(b, func(b []byte) ([]byte, error) { return append(b, n.text...), nil }) // It cannot fail.
+	b, _ = appendFrame(b, func(b []byte) ([]byte, error) { return append(b, n.text...), nil }) // The callback never fails.
 	return b
 }
 
@@ -100,7 +103,7 @@ func appendPresence(b []byte, moves []entity.PresenceChange) []byte {
 	return appendGossip(b, encodeGossip(n))
 }
 
-// readGossip reads a peer's stream, in place of its earlier one.
+// readGossip serves a peer's gossip stream, closing its previous stream first.
 func (g *group) readGossip(w http.ResponseWriter, r *http.Request) {
 	p := g.sender(r)
 	ctx, cancel := context.WithCancel(p.ctx)
@@ -120,7 +123,7 @@ func (g *group) readGossip(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// handleGossip is called while p.reading is held.
+// handleGossip processes one gossip message. The caller must hold p.reading.
 func (g *group) handleGossip(p *peer, n *pb.PeerMessage) error {
 	if n.Heartbeat != nil {
 		var heartbeat Heartbeat
@@ -149,7 +152,8 @@ func (g *group) handleGossip(p *peer, n *pb.PeerMessage) error {
 	return g.handleSignals(n)
 }
 
-// clearPresence takes everybody for gone who was connected to a peer. Without wait, it does nothing while a stream is open.
+// clearPresence marks all users connected to p as having left. If wait is false, it does nothing while the
+// peer's gossip stream is open.
 func (g *group) clearPresence(p *peer, wait bool) {
 	if wait {
 		p.reading.Lock()
@@ -175,7 +179,7 @@ func (g *group) signal(signals []*entity.Event) {
 	n := &pb.PeerMessage{After: g.member.Status().Applied.Index}
 	g.afterEntry(n.After, func() { g.Replica.Signal(signals) })
 	for _, s := range signals {
-		if text, err := s.Marshal(); err == nil { // Its session would not get it either.
+		if text, err := s.Marshal(); err == nil { // A signal that cannot be encoded could not be delivered anyway.
 			n.Signals = append(n.Signals, text)
 		}
 	}
@@ -187,7 +191,7 @@ func (g *group) handleSignals(n *pb.PeerMessage) error {
 		return nil
 	}
 	if g.waitingJobs.Load() >= maxPublishJobs {
-		return errTooSlow // The next stream begins with a doubt.
+		return errTooSlow // Reconnecting the stream triggers SignalsLost.
 	}
 	signals := make([]*entity.Event, len(n.Signals))
 	for i, text := range n.Signals {

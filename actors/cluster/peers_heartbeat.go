@@ -16,52 +16,55 @@ type Heartbeat struct {
 	Name     string `json:"name"`
 	Version  string `json:"version"`
 	Contract uint32 `json:"contract"`
-	Leader   uint64 `json:"leader"`  // as far as it knows
-	Applied  uint64 `json:"applied"` // the last entry in its store
-	Indexed  uint64 `json:"indexed"` // the last commit that its index has read; the largest number if it has none
-	Ready    bool   `json:"ready"`   // it serves clients
+	Leader   uint64 `json:"leader"`  // the leader known to the sender
+	Applied  uint64 `json:"applied"` // last applied log index
+	Indexed  uint64 `json:"indexed"` // last revision in the search index; MaxUint64 without an index
+	Ready    bool   `json:"ready"`   // the sender can serve clients
 	DiskLow  bool   `json:"disk_low"`
-	Unfit    bool   `json:"unfit"` // it would rather not lead
+	Unfit    bool   `json:"unfit"` // the sender should not be the leader
 
-	Time    time.Time `json:"time"`    // that the server uses; zero: it has none yet
-	Machine time.Time `json:"machine"` // the clock of its machine
-	Sum     checksum  `json:"sum"`     // of the last comparison
-	Seen    uint64    `json:"seen"`    // the highest Applied that it has heard from the receiver
+	Time    time.Time `json:"time"`    // server time; zero during startup
+	Machine time.Time `json:"machine"` // the machine's system clock
+	Sum     checksum  `json:"sum"`     // result of the last consistency check
+	Seen    uint64    `json:"seen"`    // highest Applied that the recipient has reported to the sender
 
 	NodeInfo
 }
 
 // NodeInfo is the part of a Heartbeat that the server supplies.
 type NodeInfo struct {
-	Settings    string    `json:"settings"`  // a hash of what has to be the same on all nodes
-	HasFiles    bool      `json:"has_files"` // it has compared them since it could last have missed one
-	FilesAt     uint64    `json:"files_at"`  // it has all files up to this entry; 0: it has not compared them since its start
+	Settings    string    `json:"settings"`  // hash of the settings that must match on all nodes
+	HasFiles    bool      `json:"has_files"` // a file sync has completed since the node last may have missed a file
+	FilesAt     uint64    `json:"files_at"`  // log index up to which all files are present; zero before the first sync
 	Connections int       `json:"connections"`
 	FreeBytes   uint64    `json:"free_bytes"`
-	Backup      time.Time `json:"backup,omitzero"` // its last one
+	Backup      time.Time `json:"backup,omitzero"` // time of the last backup
 }
 
 // receivedHeartbeat is a peer's latest heartbeat and its time of arrival.
 type receivedHeartbeat struct {
 	Heartbeat
 	at      time.Time
-	ahead   time.Duration // its machine's clock, of ours
-	highest uint64        // of all its Applied
+	ahead   time.Duration // the peer's system clock minus the local one
+	highest uint64        // highest Applied that the peer has reported
 }
 
 const (
 	heartbeatInterval = 250 * time.Millisecond
-	// livenessTimeout is how old the last heartbeat of a node may be that counts as running.
+	// livenessTimeout is how long a peer is considered alive after its last heartbeat.
 	livenessTimeout = 2 * time.Second
-	// downTimeout is when its people count as gone, and when a node that has lost the leader sends its own away. Several elections.
+	// downTimeout is how long a peer may be silent before its users are marked offline. A node without
+	// leader contact also disconnects its clients after this time. It allows for several elections.
 	downTimeout = 5 * time.Second
-	// journalRetention is how long the journal is kept for the index of a node that is away. After that it builds a new one.
+	// journalRetention is how long the journal is retained for an unreachable node's search index. A node
+	// that is down for longer rebuilds its index.
 	journalRetention = time.Hour
-	// trimInterval is the time between two trims of the log. Each costs two fsyncs.
+	// trimInterval is how often the Raft log is compacted. Each compaction costs two fsyncs.
 	trimInterval = 5 * time.Second
 )
 
-// silence returns for how long the peer has not been heard, at most since this node knows it.
+// silence returns the time since the peer's last heartbeat, or since the peer was added if no heartbeat
+// has arrived.
 func (p *peer) silence() time.Duration {
 	if h := p.lastHeartbeat.Load(); h != nil {
 		return time.Since(h.at)
@@ -71,7 +74,7 @@ func (p *peer) silence() time.Duration {
 
 func (p *peer) alive() bool { return p.lastHeartbeat.Load() != nil && p.silence() < livenessTimeout }
 
-// heartbeatOf returns the heartbeat of a member that is running, or nil.
+// heartbeatOf returns a member's latest heartbeat, or nil if the member is not alive.
 func (g *group) heartbeatOf(id uint64) *Heartbeat {
 	if id == g.identity.ID {
 		return g.heartbeat.Load()
@@ -84,7 +87,7 @@ func (g *group) heartbeatOf(id uint64) *Heartbeat {
 
 func (g *group) alive(id uint64) bool { return g.heartbeatOf(id) != nil }
 
-// runHeartbeats sends heartbeats and does what follows from those of others, until ctx ends.
+// runHeartbeats sends heartbeats, checks peers and leader contact, and compacts the log until ctx is done.
 func (g *group) runHeartbeats(ctx context.Context) {
 	for trimmed := time.Now(); sleep(ctx, heartbeatInterval); {
 		g.updateHeartbeat()
@@ -105,7 +108,8 @@ func (g *group) runHeartbeats(ctx context.Context) {
 	}
 }
 
-// quorumLacksSpace reports whether the running voters are a majority only with those whose disks are nearly full.
+// quorumLacksSpace reports whether a quorum is alive, but only when counting voters that are low on disk
+// space.
 func (g *group) quorumLacksSpace() bool {
 	r := g.machine.membership.Load()
 	return r.spare(g.alive) >= 0 && r.spare(func(id uint64) bool { p := g.heartbeatOf(id); return p != nil && !p.DiskLow }) < 0
@@ -123,13 +127,13 @@ func (g *group) updateHeartbeat() {
 			p.Indexed = math.MaxUint64
 		}
 		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
-		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a pause, this heartbeat comes before OnReconnect.
+		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a process pause, OnReconnect has not run yet.
 	}
 	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsSkewed() || len(g.DB.Damaged()) > 0
 	g.heartbeat.Store(p)
 }
 
-// maxSkew is how far the clock of a leader's machine may be from that of most others.
+// maxSkew is how far a node's clock may differ from a quorum's before the node is unfit to lead.
 const maxSkew = time.Minute
 
 func (g *group) clockIsSkewed() bool {
@@ -147,7 +151,7 @@ func (g *group) heartbeatFor(p *peer) gossip {
 	if heartbeat.Machine = g.clock.Now().UTC(); !heartbeat.Time.IsZero() {
 		heartbeat.Time = g.Now().UTC()
 	}
-	text, _ := json.Marshal(heartbeat) // It cannot fail.
+	text, _ := json.Marshal(heartbeat) // Encoding this type cannot fail.
 	return encodeGossip(&pb.PeerMessage{Heartbeat: text})
 }
 
@@ -163,11 +167,11 @@ func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {
 		g.FollowClock(heartbeat.Time)
 	}
 	if g.comparison.differs(p.id, heartbeat.Sum) {
-		g.Log.Error("the stores of two nodes differ; kith cluster check says which one has to be replaced", "node", g.nameOf(p.id), "entry", heartbeat.Sum.Index)
+		g.Log.Error("replicas have diverged; run kith cluster check to find the node to replace", "node", g.nameOf(p.id), "entry", heartbeat.Sum.Index)
 	}
 }
 
-// appliedByAll returns the last entry that all members are known to have.
+// appliedByAll returns the highest log index that every member is known to have applied.
 func (g *group) appliedByAll() uint64 {
 	least := g.member.Status().Applied.Index
 	for _, p := range *g.peers.Load() {
@@ -180,7 +184,7 @@ func (g *group) appliedByAll() uint64 {
 	return least
 }
 
-// othersIndexed is host.Config.OthersIndexed.
+// othersIndexed implements host.Config.OthersIndexed.
 func (g *group) othersIndexed() uint64 {
 	least := uint64(math.MaxUint64)
 	for _, p := range *g.peers.Load() {
@@ -195,15 +199,15 @@ func (g *group) othersIndexed() uint64 {
 	return least
 }
 
-// checkLeaderContact finds out whether this node is in touch with the leader. If it has not been for some seconds, its clients
-// would wait in vain and read what is out of date, so they are sent away.
+// checkLeaderContact uses ReadIndex to confirm that the leader is reachable. After downTimeout without
+// contact it disconnects all clients, because their commands would hang and their reads would be stale.
 func (g *group) checkLeaderContact() {
 	if !g.confirming.Swap(true) {
 		asked := time.Since(g.started)
 		g.member.ReadIndex(func(sure bool) {
 			if _, attached, _ := g.router.state(); sure && attached && g.alive(g.member.Status().Leader) {
 				if before := time.Duration(g.lastContact.Swap(int64(asked))); asked-before > livenessTimeout/2 {
-					g.OnReconnect() // The others may have left it out, although no stream has ended.
+					g.OnReconnect() // Peers may have treated this node as down even though no stream closed.
 				}
 				g.hadContact.Store(true)
 			}
@@ -215,14 +219,14 @@ func (g *group) checkLeaderContact() {
 		return
 	}
 	if g.router.refuse(cut); cut {
-		g.Log.Error("this node has no leader; its clients are told to connect to another one")
+		g.Log.Error("lost contact with the leader; disconnecting clients")
 		g.Sessions.DisconnectAll()
 	} else {
-		g.Log.Info("this node has a leader, and serves clients")
+		g.Log.Info("leader contact restored; serving clients")
 	}
 }
 
-// sinceLeaderContact returns for how long this node has not been certain of the leader.
+// sinceLeaderContact returns the time since the last confirmed contact with the leader.
 func (g *group) sinceLeaderContact() time.Duration {
 	return time.Since(g.started) - time.Duration(g.lastContact.Load())
 }

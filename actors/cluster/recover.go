@@ -13,23 +13,25 @@ import (
 	"kith/storage"
 )
 
-// raftState is a running node's answer to a node that is about to recover the cluster.
+// raftState is the status that a running node reports to a node that is about to recover the cluster.
 type raftState struct {
 	ID, Leader uint64
 	Last       raft.EntryID
 }
 
-// A Recovery says what Recover is going to do.
+// Recovery describes a planned recovery for the operator to confirm.
 type Recovery struct {
-	Name    string   // of this node
-	Lost    []string // the other members
-	Entries int      // of its log that its store did not have yet
+	Name    string   // this node's name
+	Lost    []string // names of the other members
+	Entries int      // number of log entries not yet applied to the store
 	HasLog  bool
 }
 
-// Recover makes the folder of a stopped member a cluster of one, when most of its cluster is lost for ever. It keeps everything
-// that its log has. What the others have acknowledged without it is lost, so the store gets a new incarnation: clients load
-// everything again, and old members are refused. Nothing changes unless agree returns nil.
+// Recover turns a stopped member into a one-node cluster after a permanent loss of quorum. It applies
+// every entry in the local log, committed or not, and changes nothing unless agree returns nil.
+//
+// Writes that never reached this node are lost. The store therefore gets a new incarnation, which makes
+// clients resync and locks out the old members.
 func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *slog.Logger, agree func(Recovery) error) error {
 	c, err := f.readIdentity()
 	if err != nil {
@@ -54,7 +56,7 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	plan, own := Recovery{Name: s.name()}, applied
 	logStore, entries, err := f.openLog(c, log)
 	if plan.HasLog = err == nil; plan.HasLog {
-		defer logStore.Close() //nolint:errcheck // It is deleted, or was only read.
+		defer logStore.Close() //nolint:errcheck // The log is either unchanged or about to be deleted.
 		own = entries.Last()
 		plan.Entries = int(max(own.Index, applied.Index) - applied.Index)
 	}
@@ -78,9 +80,10 @@ func confirmAndApplyLog(ctx context.Context, s Settings, f Folders, db *storage.
 	return nil
 }
 
-var errNoMember = errors.New("this data folder is no member of a cluster, so there is nothing to recover; start it with kith serve")
+var errNoMember = errors.New("this data directory does not belong to a cluster, so there is nothing to recover; start it with kith serve")
 
-// recoverWithoutIdentity makes a single server of a store whose member is lost.
+// recoverWithoutIdentity converts a cluster store whose identity file is missing into a single server's
+// store.
 func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) error) error {
 	if r, _, err := readMembership(db, db.Incarnation()); r == nil {
 		return cmp.Or(err, errNoMember)
@@ -91,7 +94,8 @@ func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) err
 	return db.Reincarnate()
 }
 
-// requireNoMajority asks the other members. To recover beside a cluster that lives would make two.
+// requireNoMajority contacts the other members to prevent a split brain. It fails if the cluster can still
+// reach a quorum, was already recovered, or has a running member with a newer log.
 func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft.EntryID) error {
 	l, err := newTransport(c.Key)
 	if err != nil {
@@ -109,24 +113,24 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 		switch cancel(); {
 		case m.ID == c.ID:
 		case statusOf(err) != 0:
-			return fmt.Errorf("%s is running, and has gone on without this node (%w). Do not recover a second time: move this folder aside, and let it join", m.Name, err)
+			return fmt.Errorf("%s is running in a cluster that no longer includes this node (%w). Do not recover a second time: move this data directory aside and rejoin", m.Name, err)
 		case err != nil:
 		case s.Leader != 0:
-			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its folder aside and let it join", m.Name)
+			return fmt.Errorf("the cluster is working: %s has a leader. Start this node with kith serve, or move its data directory aside and rejoin", m.Name)
 		case s.Last.Term > own.Term || s.Last.Term == own.Term && s.Last.Index > own.Index:
-			return fmt.Errorf("%s is running, and has more than this node; stop it, and recover there", m.Name)
+			return fmt.Errorf("%s is running and has newer data than this node; stop it and run the recovery there", m.Name)
 		default:
 			running[m.ID], names = true, append(names, m.Name)
 		}
 	}
 	if len(names) > 0 && r.spare(func(id uint64) bool { return running[id] }) >= 0 {
-		return fmt.Errorf("with %s, this node is a majority, and nothing has to be given up: start it with kith serve", strings.Join(names, " and "))
+		return fmt.Errorf("this node forms a majority with %s, so no recovery is needed; start it with kith serve", strings.Join(names, " and "))
 	}
 	return nil
 }
 
-// resetToStandalone leaves a single server, which founds a cluster with the same key and address when it starts. If it is
-// interrupted, the folder is refused until it is recovered again.
+// resetToStandalone converts the member into a single server that bootstraps a cluster with the same key
+// and address on its next start. If it is interrupted, the node cannot start until recovery is run again.
 func resetToStandalone(f Folders, db *storage.DB, old *identity) error {
 	if err := cmp.Or(db.Sync(), db.Reincarnate()); err != nil {
 		return err

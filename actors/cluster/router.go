@@ -8,28 +8,28 @@ import (
 	"kith/actors/host"
 )
 
-// A router keeps the commands of this node until the log has their answers. It sends them to the leader in the order in
-// which they came, because a client may have several on their way.
+// router tracks this node's commands until their results arrive through the log. It forwards commands to
+// the leader in submission order, because clients may pipeline them.
 //
-// A connection to a leader is attached when this node has passed on every entry that can answer what was sent over earlier
-// connections. So the commands that are still open then were never run, and never will be. They are sent again, and each takes
-// effect once, with or without a request id.
+// A new leader connection is attached only after this node has published every entry that could contain a
+// result for an earlier connection. Any command still pending at that point has not run and never will, so
+// the router can safely resend it. Each command takes effect exactly once, even without a request ID.
 type router struct {
-	id   uint64        // drawn at each start, so that answers from before it find no call
-	seen atomic.Uint64 // the last entry that this node has passed on
+	id   uint64        // random at each start, so that old results never match new calls
+	seen atomic.Uint64 // index of the last published entry
 
-	mu     sync.Mutex    // guards what is below; held while a connection is used
-	first  uint64        // the number of open[0]
-	open   []pendingCall // the first one is not answered
-	conn   leaderConn    // nil: there is no leader
-	closed bool          // commands are refused
-	resent uint64        // how many were sent more than once
+	mu     sync.Mutex    // guards the fields below; held while sending on conn
+	first  uint64        // call number of open[0]
+	open   []pendingCall // starts at the oldest pending call
+	conn   leaderConn    // nil when not connected to a leader
+	closed bool          // new commands are rejected
+	resent uint64        // number of resends
 }
 
 type pendingCall struct {
-	call *entity.Call // nil: it is answered
+	call *entity.Call // nil once completed
 	done func(entity.Result)
-	seen uint64 // the router's, when it came
+	seen uint64 // router.seen at submission
 	sent bool
 }
 
@@ -39,10 +39,11 @@ type leaderConn interface {
 	send(call *entity.Call, t host.CallID, seen uint64)
 }
 
-// maxPendingCalls bounds the commands from the oldest open one on. Twice what a leader accepts.
+// maxPendingCalls limits the length of router.open. It is twice the number of pending commands that a
+// leader accepts.
 const maxPendingCalls = 128 << 10
 
-// submit returns an error instead of calling done if it does not take the command.
+// submit queues a command for the leader. If it returns an error, done is never called.
 func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,7 +58,7 @@ func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Err
 	return nil
 }
 
-// send sends an open command, if there is a connection. r.mu is held.
+// send forwards r.open[i] if a leader is connected. The caller must hold r.mu.
 func (r *router) send(i int) {
 	if o := &r.open[i]; r.conn != nil && o.call != nil {
 		if o.sent {
@@ -68,7 +69,8 @@ func (r *router) send(i int) {
 	}
 }
 
-// attach sends all open commands over a new connection, unless that has ended meanwhile.
+// attach switches to connection l and sends all pending commands over it. It does nothing if ended reports
+// that l has already closed.
 func (r *router) attach(l leaderConn, ended func() bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,14 +83,16 @@ func (r *router) attach(l leaderConn, ended func() bool) {
 	}
 }
 
-// detach lets commands wait. It must be called after the ended of attach has become true.
+// detach drops the leader connection, so commands queue until the next attach. Call it only after the
+// ended function passed to attach returns true.
 func (r *router) detach() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.conn = nil
 }
 
-// claim adds their callers to the notices of an entry that answer commands of this node.
+// claim matches the results in e to this node's pending calls, and sets each matching result's callback
+// and decoded reply.
 func (r *router) claim(e *entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,8 +115,8 @@ func (r *router) claim(e *entry) {
 	}
 }
 
-// refuse sets whether commands are refused. If so, all open ones fail together: one that was sent again later would be
-// overtaken by those that its client repeats.
+// refuse sets whether new commands are rejected. Closing the router also fails all pending commands,
+// because resending them later could reorder them with the client's retries.
 func (r *router) refuse(closed bool) {
 	r.mu.Lock()
 	var failed []pendingCall
@@ -131,7 +135,8 @@ func (r *router) refuse(closed bool) {
 	}
 }
 
-// state returns about how many commands are open, whether there is a connection, and how many commands were sent again.
+// state returns the approximate number of pending commands, whether a leader is connected, and the total
+// number of resends.
 func (r *router) state() (open int, attached bool, again uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,11 +11,11 @@ import (
 	"kith/actors/host"
 )
 
-// rpcTimeout bounds a question to another node.
+// rpcTimeout is the timeout for an RPC to another node.
 const rpcTimeout = 30 * time.Second
 
-// AtLeader returns a function that runs do on the node that leads, wherever it is called. Its question and its answer
-// travel as JSON. Each name is for one call of AtLeader.
+// AtLeader registers an RPC and returns a function that any node can call to run do on the leader.
+// Requests and responses are encoded as JSON. The name must be unique.
 func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) (Resp, error) {
 	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		if h := n.Leading(); h != nil {
@@ -25,7 +25,7 @@ func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Res
 	})
 }
 
-// inTerm is AtLeader for what the cluster does itself.
+// inTerm is like AtLeader, but passes the leader's term to do. It is used for cluster management.
 func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, error)) func(Req) (Resp, error) {
 	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		g := n.group.Load()
@@ -39,7 +39,8 @@ func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, erro
 	})
 }
 
-// atLeader tries do here and at the leader, for as long as it returns errNoLeader and an election may take.
+// atLeader returns a function that runs do locally, and forwards the request to the leader if do returns
+// errNoLeader. It retries for downTimeout to allow for an election.
 func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
 	n.routes.Handle("POST /leader/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
 	return func(q Req) (Resp, error) {
@@ -67,8 +68,9 @@ func (g *group) call(p *peer, path string, question, answer any) error {
 	return g.transport.call(ctx, p.address(), path, question, answer)
 }
 
-// Broadcast returns a function that has all other nodes run do. It returns nil when most voters have done it, this one
-// included, which has to do it first. The others are not waited for.
+// Broadcast registers an RPC and returns a function that runs do on all peers. The function returns as
+// soon as a quorum has succeeded. This node counts toward the quorum, so the caller must apply the change
+// locally first.
 func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) error {
 	n.routes.Handle("POST /all/"+name, jsonHandler(func(_ *http.Request, q Req) (struct{}, error) { return struct{}{}, do(q) }))
 	return func(q Req) error {
@@ -79,7 +81,8 @@ func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) erro
 	}
 }
 
-// onQuorum does something for all peers that are running, and returns nil as soon as that has worked for most voters.
+// onQuorum calls do concurrently for every live peer. It returns nil as soon as this node and the
+// successful peers form a quorum.
 func (g *group) onQuorum(do func(*peer) error) error {
 	type result struct {
 		id  uint64
@@ -90,13 +93,13 @@ func (g *group) onQuorum(do func(*peer) error) error {
 	for _, p := range peers {
 		if p.silence() < downTimeout && g.enter() {
 			asked++
-			go func() { // It ends with the peer at the latest.
+			go func() { // Exits at the latest when p.ctx is done.
 				defer g.running.Done()
 				results <- result{p.id, do(p)}
 			}()
 		}
 	}
-	errs, done := []error{errors.New("most nodes of the cluster do not have it")}, map[uint64]bool{g.identity.ID: true}
+	errs, done := []error{errors.New("failed to replicate to a majority of the cluster")}, map[uint64]bool{g.identity.ID: true}
 	for ; g.machine.membership.Load().spare(func(id uint64) bool { return done[id] }) < 0; asked-- {
 		if asked == 0 {
 			return errors.Join(errs...)
@@ -143,7 +146,7 @@ func (a *leaderRPCs) register(n *Node) {
 	})
 }
 
-// RecordAudit is host.Core.RecordAudit.
+// RecordAudit calls host.Core.RecordAudit on the leader and waits until the record is visible locally.
 func (n *Node) RecordAudit(i entity.AuditRecord) error {
 	if _, err := n.rpcs.audit(i); err != nil {
 		return err
@@ -151,40 +154,42 @@ func (n *Node) RecordAudit(i entity.AuditRecord) error {
 	return n.CatchUp()
 }
 
-// ReplayDeadLetters is host.Core.ReplayDeadLetters.
+// ReplayDeadLetters calls host.Core.ReplayDeadLetters on the leader.
 func (n *Node) ReplayDeadLetters() (int, error) { return n.rpcs.replay(struct{}{}) }
 
-// AcceptClock sets the time of all nodes to the clock of the leader's machine.
+// AcceptClock sets the server time on all nodes to the leader's system clock.
 func (n *Node) AcceptClock() error {
 	_, err := n.rpcs.clock(struct{}{})
 	return err
 }
 
-// BudgetUsage is host.Core.BudgetUsage.
+// BudgetUsage calls host.Core.BudgetUsage on the leader.
 func (n *Node) BudgetUsage(t entity.Tenant) ([]host.BudgetUsage, error) { return n.rpcs.budgetUsage(t) }
 
-// PendingEvents is host.Core.PendingEvents.
+// PendingEvents calls host.Core.PendingEvents on the leader.
 func (n *Node) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
 	return n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
 }
 
-// numberTenants returns when this node's store has a number for each of its tenants.
+// numberTenants asks the leader to assign numbers to new tenants, and waits until the numbers are in the
+// local store.
 func (g *group) numberTenants(lives map[string]uint64) error {
 	for waited := false; ; waited = true {
 		if _, missing, err := host.NumberTenants(g.DB, lives); err != nil || len(missing) == 0 {
 			return err
 		}
 		if g.failed.Load() {
-			return errors.New("the node has ended before its new tenants had numbers")
+			return errors.New("the node stopped before its new tenants were registered")
 		}
 		if _, err := g.rpcs.tenants(lives); err != nil && !waited {
-			g.Log.Warn("this node has a new tenant, and starts when the cluster has a leader that gives it a number", "error", err)
+			g.Log.Warn("waiting for a leader to register new tenants", "error", err)
 		}
 		time.Sleep(heartbeatInterval)
 	}
 }
 
-// addTenants numbers tenants. It needs no host, so a node that waits for that can do it itself.
+// addTenants assigns numbers to new tenants. It does not use the host, so it also works on a leader that
+// is still starting up in numberTenants.
 func (g *group) addTenants(lives map[string]uint64) error {
 	g.changeMu.Lock()
 	defer g.changeMu.Unlock()
@@ -199,7 +204,7 @@ func (g *group) addTenants(lives map[string]uint64) error {
 	return lostAsRefusal(err)
 }
 
-// lostAsRefusal gives a sentence to the error of a proposal.
+// lostAsRefusal converts Raft's proposal errors to the client error errLeaderChanged.
 func lostAsRefusal(err error) error {
 	if errors.Is(err, raft.ErrLost) || errors.Is(err, raft.ErrChanging) {
 		return errLeaderChanged

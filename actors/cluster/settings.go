@@ -11,84 +11,89 @@ import (
 	"time"
 )
 
-// Settings are the section "cluster" of the configuration. A single server needs none of them.
+// Settings is the [cluster] section of the configuration. A single server does not need it.
 type Settings struct {
-	// Name is what operators call this node. Default: the name of the machine.
+	// Name identifies this node in commands, logs and metrics. It defaults to the hostname.
 	Name string `toml:"name"`
-	// Listen is the address for the other nodes, for example "10.0.0.1:8004". Default: what it was at the last start, or
-	// what `kith cluster invite --listen` has said.
+	// Listen is the address for connections from other nodes, such as "10.0.0.1:8004". It defaults to the
+	// address used at the last start or passed to `kith cluster invite --listen`.
 	Listen string `toml:"listen"`
-	// Advertise is the address at which the others reach it, if that is not Listen.
+	// Advertise is the address that other nodes use to reach this node. It defaults to Listen.
 	Advertise string `toml:"advertise"`
-	// Join is for a node with an empty data folder: an invitation, or with SecretFile the addresses of some nodes.
+	// Join specifies the cluster that a node with an empty data directory joins. It is either one
+	// invitation or, if SecretFile is set, a list of node addresses.
 	Join []string `toml:"join"`
-	// SecretFile is a file with a secret of at least 32 bytes that only its owner can read. Nodes that have the same one
-	// need no invitations. It must be there when the cluster is founded.
+	// SecretFile is the path to a shared secret of at least 32 bytes. The file must be readable only by
+	// its owner. Nodes with the same secret can join without an invitation. Set it before creating the
+	// cluster.
 	SecretFile string `toml:"secret_file"`
-	// Founder is the name of the node that founds the cluster if no node in Join answers. Remove it afterwards: if that
-	// node loses its disk while the others are down, it would found another one.
+	// Founder is the name of the node that creates the cluster if no node in Join responds. Remove this
+	// setting once the cluster exists. Otherwise, if the founder loses its disk while the other nodes are
+	// down, it creates a second cluster.
 	Founder string `toml:"founder"`
-	// Voters is how many nodes have a vote: 3 or 5. The cluster works while most of them do. Further nodes have
-	// everything, and get a vote when one is removed. Default 3.
+	// Voters is the number of voting nodes: 3 (the default) or 5. The cluster is available while a
+	// majority of the voters is running. Additional nodes are learners, which replicate all data and are
+	// promoted when a voter is removed.
 	Voters int `toml:"voters"`
-	// KeptLogBytes is how much of the log is kept for a node that is away. After that it fetches a copy of the whole store.
-	// Default 256 MiB: some 400,000 messages, which take seconds to apply.
+	// KeptLogBytes is how much of the Raft log is retained for an unreachable node. A node that falls
+	// further behind fetches a snapshot of the whole store. The default of 256 MiB holds about 400,000
+	// messages, which take seconds to apply.
 	KeptLogBytes int64 `toml:"log_retention_bytes"`
-	// PurgeWait is how long a purge of the log waits for other nodes. Zero means 10 s. It is not a setting: tests shorten it.
+	// PurgeWait is how long PurgeLog waits for lagging peers. Zero means 10 seconds. Only tests set it.
 	PurgeWait time.Duration `toml:"-"`
 }
 
 // DefaultSettings returns the settings of a single server.
 func DefaultSettings() Settings { return Settings{Voters: 3, KeptLogBytes: 256 << 20} }
 
-// minLogBytes is a second of a hundred messages. With less, running nodes would need copies.
+// minLogBytes holds about one second of traffic at 100 messages per second. With a smaller log, even
+// healthy followers would need snapshots.
 const minLogBytes = 64 << 10
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// Check returns what is wrong with the settings.
+// Check validates the settings and returns all problems as one joined error.
 func (s Settings) Check() error {
 	var errs []error
 	if s.Name != "" && !validName.MatchString(s.Name) {
-		errs = append(errs, errors.New("cluster.name has up to 63 letters, digits, dots, dashes and underscores"))
+		errs = append(errs, errors.New("cluster.name must be at most 63 letters, digits, dots, hyphens or underscores, starting with a letter or digit"))
 	}
 	if s.Voters != 3 && s.Voters != 5 {
-		errs = append(errs, errors.New("cluster.voters is 3 or 5: an even number survives no more losses than the odd one below it"))
+		errs = append(errs, errors.New("cluster.voters must be 3 or 5; an even number adds no fault tolerance"))
 	}
 	if s.KeptLogBytes < minLogBytes {
-		errs = append(errs, errors.New("cluster.log_retention_bytes is at least 64KiB"))
+		errs = append(errs, errors.New("cluster.log_retention_bytes must be at least 64KiB"))
 	}
 	switch {
 	case s.Listen != "":
 		errs = append(errs, checkAddresses(s.Listen, s.Advertise))
 	case len(s.Join) > 0 || s.Founder != "":
-		errs = append(errs, errors.New("cluster.listen is missing: the address at which the other nodes reach this one"))
+		errs = append(errs, errors.New("cluster.listen is required; set it to the address that other nodes use to reach this node"))
 	}
 	if slices.ContainsFunc(s.Join, isInvitation) {
 		_, err := parseInvitation(s.Join[0])
 		if errs = append(errs, err); len(s.Join) > 1 {
-			errs = append(errs, errors.New("cluster.join has either one invitation, or addresses"))
+			errs = append(errs, errors.New("cluster.join must be either one invitation or a list of addresses"))
 		}
 	} else if len(s.Join) > 0 && s.SecretFile == "" {
-		errs = append(errs, errors.New("cluster.join has addresses, so cluster.secret_file is needed; or use an invitation from kith cluster invite"))
+		errs = append(errs, errors.New("cluster.secret_file is required when cluster.join lists addresses; set it, or use an invitation from kith cluster invite"))
 	}
 	return errors.Join(errs...)
 }
 
 func checkAddresses(listen, advertise string) error {
 	if _, _, err := net.SplitHostPort(listen); err != nil {
-		return fmt.Errorf("cluster.listen is %q; an example is 10.0.0.1:8004", listen)
+		return fmt.Errorf("cluster.listen must be a host and port, such as 10.0.0.1:8004; got %q", listen)
 	}
 	host, _, err := net.SplitHostPort(cmp.Or(advertise, listen))
 	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {
-		return fmt.Errorf("other nodes cannot reach %q: name one address of this machine in cluster.listen, or set cluster.advertise", cmp.Or(advertise, listen))
+		return fmt.Errorf("other nodes cannot reach %q; set cluster.listen to a specific address of this machine, or set cluster.advertise", cmp.Or(advertise, listen))
 	}
 	return nil
 }
 
-// name returns the name of this node.
 func (s Settings) name() string {
-	machine, _ := os.Hostname() // Then it has the last resort.
+	machine, _ := os.Hostname() // On error, fall back to "node".
 	return cmp.Or(s.Name, validName.FindString(machine), "node")
 }
 

@@ -8,17 +8,18 @@ import (
 	"kith/actors/host"
 )
 
-// A node lets a device in once, and sends it away when it passes on the entry that signs it out. A node that is behind does
-// that late. So each call names the last entry that its node had passed on, and is refused if a later one has signed its device
-// out. By the time the caller learns that, their node knows it too.
+// A node authenticates a device when it connects, and disconnects it on publishing the entry that signs it
+// out. A lagging node would therefore keep serving a signed-out device. To prevent this, each call carries
+// its node's last published index, and is rejected if a later entry signed the device out. By the time the
+// client receives the error, its node has seen the sign-out.
 
 // signOutLog holds the most recent sign-outs that this node has applied. The zero value is empty.
 type signOutLog struct {
 	signedOut func(*entity.Event) func(device string) bool
-	last      atomic.Uint64 // the entry of the newest
+	last      atomic.Uint64 // log index of the newest sign-out
 
 	mu     sync.Mutex // guards latest
-	latest []signOut  // by entry
+	latest []signOut  // in log order
 }
 
 type signOut struct {
@@ -27,10 +28,11 @@ type signOut struct {
 	ends  func(device string) bool
 }
 
-// maxSignOuts bounds those that are remembered, and so what one call can cost. A node that is 5 s behind takes no more calls.
+// maxSignOuts limits the sign-outs kept in memory, and so the cost of checking a call. Only recent
+// sign-outs matter, because a node stops accepting calls once it is 5 seconds behind.
 const maxSignOuts = 8192
 
-// record is called before the rows of an entry can be read.
+// record stores an entry's sign-outs. It must be called before the entry's writes become visible.
 func (s *signOutLog) record(index uint64, b *host.CommitResults) {
 	for i := 0; i < len(b.Calls) && s.signedOut != nil; i++ {
 		for _, e := range b.Calls[i].Events {
@@ -44,7 +46,7 @@ func (s *signOutLog) record(index uint64, b *host.CommitResults) {
 	}
 }
 
-// since reports whether the caller's device was signed out after an entry.
+// since reports whether the caller's device was signed out after log index seen.
 func (s *signOutLog) since(seen uint64, caller entity.Caller) bool {
 	if s.last.Load() <= seen {
 		return false
@@ -59,7 +61,8 @@ func (s *signOutLog) since(seen uint64, caller entity.Caller) bool {
 	return false
 }
 
-// guard returns a done for a query that is submitted now, which withholds what was read after a sign-out.
+// guard wraps a query's callback so that the reply is replaced with errNodeBehind if the caller's device
+// has been signed out in the meantime.
 func (g *group) guard(call *entity.Call, done func(entity.Result)) func(entity.Result) {
 	seen := g.router.seen.Load()
 	return func(r entity.Result) {

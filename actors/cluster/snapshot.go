@@ -16,14 +16,15 @@ import (
 	"kith/storage/keyfile"
 )
 
-// logRetentionAfterCopy is how long after a copy the whole log is kept, so that its receiver can go on from it.
+// logRetentionAfterCopy is how long log compaction stays paused after a snapshot is sent, so that the
+// receiver can catch up from the log.
 const logRetentionAfterCopy = time.Minute
 
-// sendCopy sends the files of the store, if that has the entry that the receiver asks for.
+// sendCopy streams a snapshot of the store, provided that the store has reached the requested log index.
 func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	s := g.member.Status()
 	switch {
-	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
+	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
 		refuse(w, http.StatusMisdirectedRequest, errNoLeader)
 		return
 	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
@@ -39,16 +40,16 @@ func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 		err = g.DB.Send(deadlineWriter{w}, dir)
 	}
 	if err != nil {
-		g.Log.Warn("a copy of the store was not sent", "node", g.nameOf(numberIn(r.Header.Get(fromField))), "error", err)
+		g.Log.Warn("failed to send snapshot", "node", g.nameOf(numberIn(r.Header.Get(fromField))), "error", err)
 	}
 }
 
-// deadlineWriter drops a receiver that reads nothing for a minute, because a running copy pins the
-// log and the files of deleted data.
+// deadlineWriter drops a receiver that reads nothing for a minute, because a snapshot in transit pins the
+// log and the files that contain deleted data.
 type deadlineWriter struct{ http.ResponseWriter }
 
 func (p deadlineWriter) Write(b []byte) (int, error) {
-	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(time.Minute)) // Writing fails, too.
+	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(time.Minute)) // If this fails, so does the write.
 	return p.ResponseWriter.Write(b)
 }
 
@@ -57,7 +58,8 @@ func (g *group) copying() bool {
 	return g.copies.Load() > 0 || last != 0 && time.Since(g.started)-last < logRetentionAfterCopy
 }
 
-// fetchCopy replaces the store by a copy of another node's. If it is interrupted, the next start does it again.
+// fetchCopy replaces the store with a snapshot from another node. An interrupted fetch is repeated on the
+// next start.
 func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) error {
 	l, err := newTransport(c.Key)
 	if err != nil {
@@ -66,7 +68,7 @@ func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) er
 	defer l.close()
 	l.cluster, l.id = c.Cluster, c.ID
 	fetched, old, began := f.own("fetched"), f.own("old"), time.Now()
-	log.Info("fetching a copy of the store", "addresses", c.Fetch)
+	log.Info("fetching snapshot", "addresses", c.Fetch)
 	for try, said := 0, began; ; try++ {
 		err := fetchInto(ctx, l, c, c.Fetch[try%len(c.Fetch)], fetched)
 		if err == nil {
@@ -77,10 +79,10 @@ func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) er
 		}
 		if time.Since(said) > purgeWait {
 			said = time.Now()
-			log.Warn("no node has sent a copy yet", "error", err)
+			log.Warn("failed to fetch snapshot; retrying", "error", err)
 		}
 		if !sleep(ctx, redialAfter) {
-			return fmt.Errorf("fetch a copy of the store: %w", err)
+			return fmt.Errorf("fetch a snapshot: %w", err)
 		}
 	}
 	if err := os.RemoveAll(old); err != nil {
@@ -92,7 +94,7 @@ func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) er
 	if err := errors.Join(os.Rename(fetched, f.Store), os.RemoveAll(old), keyfile.SyncFolder(f.Data), keyfile.SyncFolder(f.own(""))); err != nil {
 		return err
 	}
-	log.Info("the copy of the store is complete", "took", time.Since(began).Round(time.Millisecond))
+	log.Info("snapshot installed", "took", time.Since(began).Round(time.Millisecond))
 	c.Fetch, c.After = nil, 0
 	return f.writeIdentity(c)
 }
@@ -120,6 +122,6 @@ type stallReader struct {
 
 func (w stallReader) Read(b []byte) (int, error) {
 	w.stalled.Reset(rpcTimeout)
-	defer w.stalled.Stop() // The reader's own disk may be slow.
+	defer w.stalled.Stop() // Time spent writing to the local disk is not a stall.
 	return w.ReadCloser.Read(b)
 }

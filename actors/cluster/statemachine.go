@@ -14,14 +14,15 @@ import (
 // stateMachine applies Raft entries to the store.
 type stateMachine struct {
 	db         *storage.DB
-	router     uint64 // of this node
+	router     uint64 // ID of this node's router
 	membership atomic.Pointer[membership]
 	signOuts   signOutLog
-	// applied gets each entry when its rows can be read, before the next one is applied.
+	// applied is called for each entry after its writes become visible and before the next entry is
+	// applied.
 	applied func(index uint64, e *entry)
 
 	mu      sync.Mutex    // held while an entry is applied; guards replica
-	replica *host.Replica // nil until the tenants have their numbers: nobody is connected yet
+	replica *host.Replica // nil during startup, before any client can connect
 }
 
 // Apply implements raft.StateMachine.
@@ -64,8 +65,8 @@ func (m *stateMachine) Sync() error { return m.db.Sync() }
 type publisher struct {
 	replica *host.Replica
 	router  *router
-	index   uint64       // the last entry that it has passed on
-	waiting []publishJob // in the order in which they came
+	index   uint64       // index of the last published entry
+	waiting []publishJob // in arrival order
 }
 
 // publishJob is an entry to publish, or a function to run after an entry is published.
@@ -75,7 +76,8 @@ type publishJob struct {
 	do    func()
 }
 
-// maxPublishJobs bounds what waits for an entry that this node does not have yet. Beyond it signals are dropped.
+// maxPublishJobs limits the jobs waiting for entries that this node has not applied yet. At the limit,
+// incoming signals are dropped.
 const maxPublishJobs = 16 << 10
 
 func (c *publisher) take(e publishJob) {

@@ -10,49 +10,51 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Status is a cluster as one of its nodes sees it.
+// Status is one node's view of the cluster.
 type Status struct {
-	Node   string       `json:"node"`             // the one that says so
-	Leader string       `json:"leader,omitempty"` // empty: it knows none
+	Node   string       `json:"node"`             // name of the reporting node
+	Leader string       `json:"leader,omitempty"` // empty if no leader is known
 	Term   uint64       `json:"term"`
-	Nodes  []NodeStatus `json:"nodes"` // none: it is a single server
-	// Spare is how many more nodes with a vote it can lose; negative: it has lost too many.
+	Nodes  []NodeStatus `json:"nodes"` // empty on a single server
+	// Spare is the number of additional voter failures that the cluster can tolerate. It is negative if
+	// the quorum is lost.
 	Spare    int      `json:"spare"`
-	Verdict  string   `json:"verdict"` // a sentence: what one more loss would do
+	Verdict  string   `json:"verdict"` // a summary of the failure tolerance, for operators
 	Warnings []string `json:"warnings"`
 }
 
-// A NodeStatus is one member. Of one that is away, it has what was last heard.
+// NodeStatus describes one member. For an unreachable member, it contains the last known values.
 type NodeStatus struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Role    string `json:"role"`              // leader, voter or learner
-	Running bool   `json:"running"`           // it was heard in the last two seconds
-	AwayMs  int64  `json:"away_ms,omitempty"` // at least
-	Problem string `json:"problem,omitempty"` // why it cannot be reached
+	Running bool   `json:"running"`           // a heartbeat arrived in the last 2 seconds
+	AwayMs  int64  `json:"away_ms,omitempty"` // lower bound on how long the node has been unreachable
+	Problem string `json:"problem,omitempty"` // the last connection error
 	Ready   bool   `json:"ready"`
-	Behind  uint64 `json:"behind"`   // entries, by heartbeats that are up to a quarter of a second apart
-	AheadMs int64  `json:"ahead_ms"` // its machine's clock, of this one's
+	Behind  uint64 `json:"behind"`   // lag in log entries, estimated from heartbeats up to 250 ms apart
+	AheadMs int64  `json:"ahead_ms"` // the node's clock minus the reporting node's clock
 	Version string `json:"version"`
 	DiskLow bool   `json:"disk_low"`
-	Differs bool   `json:"differs"` // its store, from this one's
+	Differs bool   `json:"differs"` // the node's store has diverged from the reporting node's
 	NodeInfo
 }
 
-// warnSkew is the difference of two clocks at which an operator should look.
+// warnSkew is the clock skew above which Status includes a warning.
 const warnSkew = 500 * time.Millisecond
 
-// Status returns what this node knows of its cluster. It asks nobody, so it works without a leader.
+// Status returns this node's view of the cluster. It sends no requests, so it works without a leader.
 func (n *Node) Status() Status { return n.status(false) }
 
-// StatusNow is Status for somebody who is about to stop a node. It counts only on those that answer now, which can take two seconds.
+// StatusNow is like Status, but probes each member instead of relying on heartbeats, which can take 2
+// seconds. Use it to decide whether a node can be stopped safely.
 func (n *Node) StatusNow() Status { return n.status(true) }
 
 func (n *Node) status(asks bool) Status {
 	s := Status{Node: n.Settings.name(), Nodes: []NodeStatus{}, Warnings: []string{}}
 	g := n.group.Load()
 	if g == nil {
-		s.Verdict = "This is a single server. It stops if its machine does."
+		s.Verdict = "This is a single server. If its machine fails, the service is unavailable."
 		return s
 	}
 	r, running := g.machine.membership.Load(), g.alive
@@ -75,15 +77,15 @@ func (n *Node) status(asks bool) Status {
 	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.heartbeat.Load())
 	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || !n.HasFiles) }
 	if asks && s.Spare > 0 && s.Leader != "" && slices.ContainsFunc(s.Nodes, catchesUp) {
-		s.Spare, s.Verdict = 0, "A node is still catching up with messages or files. Stop no other one until it has."
+		s.Spare, s.Verdict = 0, "A node is still catching up on messages or files. Wait for it to finish before you stop another node."
 	}
 	if g.seesForeignCluster() {
-		s.Warnings = slices.Insert(s.Warnings, 0, "Nodes from before and after a recovery or a restore are both running. Stop the older ones at once, and replace no node until then: people may be writing to both.")
+		s.Warnings = slices.Insert(s.Warnings, 0, "Nodes from before and after a recovery or a restore are both running. Users may be writing to both clusters. Stop the old nodes immediately, before you replace any node.")
 	}
 	return s
 }
 
-// seesForeignCluster reports whether a node with this cluster's key is running in another one.
+// seesForeignCluster reports whether a running node has this cluster's key but a different cluster ID.
 func (g *group) seesForeignCluster() bool {
 	for _, p := range *g.peers.Load() {
 		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusPreconditionFailed {
@@ -123,17 +125,17 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 func (s *Status) verdict(voters int) string {
 	switch {
 	case s.Spare < 0:
-		return "This node reaches too few of the nodes with a vote, so it serves nobody. Start them or mend the network; if they are lost for ever, see kith cluster recover."
+		return "This node cannot reach a majority of the voters, so it is not serving clients. Start the other nodes or fix the network. If they are permanently lost, see kith cluster recover."
 	case s.Leader == "":
-		return "The nodes are choosing a leader."
+		return "A leader election is in progress."
 	case s.Spare == 0 && voters < 3:
-		return "The cluster stops if a node with a vote does. With three nodes it survives the loss of one."
+		return "The cluster cannot tolerate a voter failure. Run three nodes to tolerate one failure."
 	case s.Spare == 0:
-		return "One more loss would stop the cluster."
+		return "One more voter failure would make the cluster unavailable."
 	case s.Spare == 1:
-		return "The cluster survives the loss of any one node."
+		return "The cluster can tolerate the failure of any one node."
 	}
-	return fmt.Sprintf("The cluster survives the loss of any %d nodes.", s.Spare)
+	return fmt.Sprintf("The cluster can tolerate the failure of any %d nodes.", s.Spare)
 }
 
 func (s *Status) warnings(own *Heartbeat) []string {
@@ -149,27 +151,28 @@ func (s *Status) warnings(own *Heartbeat) []string {
 			all = append(all, fmt.Sprintf(format, strings.Join(names, ", ")))
 		}
 	}
-	warn("Away: %s. Start it again, or replace it: an empty node with the same name takes its place.",
+	warn("Cannot reach %s. Restart the node, or replace it by joining an empty node with the same name.",
 		func(n NodeStatus) bool { return !n.Running && s.Spare >= 0 })
-	warn("The store of %s has differed from this one's. Run kith cluster check.", func(n NodeStatus) bool { return n.Differs })
-	warn("The disk of %s is nearly full.", func(n NodeStatus) bool { return n.Running && n.DiskLow })
-	warn("The clock of %s is more than half a second from this one's. Let all machines follow time servers.",
+	warn("Data on %s has diverged from this node. Run kith cluster check.", func(n NodeStatus) bool { return n.Differs })
+	warn("Disk space is low on %s.", func(n NodeStatus) bool { return n.Running && n.DiskLow })
+	warn("The clock on %s differs from this node's by more than 500 ms. Enable NTP on all machines.",
 		func(n NodeStatus) bool {
 			return n.Running && (time.Duration(n.AheadMs)*time.Millisecond).Abs() > warnSkew
 		})
-	warn("Another version than this one's runs on %s. Finish the upgrade; until then new methods are refused.",
+	warn("A different version of Kith is running on %s. Finish the upgrade. New API methods are unavailable until then.",
 		func(n NodeStatus) bool { return n.Running && n.Version != own.Version })
-	warn("The tenants, policies, keys, buckets or assistants of %s differ from this one's. Commands follow those of the leader; make them equal.",
+	warn("Settings on %s differ from this node's. Configure the same tenants, policies, keys, buckets and assistants on all nodes. Commands use the leader's settings.",
 		func(n NodeStatus) bool { return n.Ready && own.Settings != "" && n.Settings != own.Settings })
 	return all
 }
 
-// Collector returns the metrics of the cluster. A single server has none.
+// Collector returns a collector for the cluster metrics. It reports nothing on a single server.
 func (n *Node) Collector() prometheus.Collector { return collector{n} }
 
 type collector struct{ *Node }
 
-// Describe implements prometheus.Collector. It names nothing, because the metrics come and go with the nodes.
+// Describe implements prometheus.Collector. The collector is unchecked, because its metrics change with
+// the membership.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -188,28 +191,28 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 	one := map[bool]float64{true: 1}
 	s := c.Status()
 	open, _, again := g.router.state()
-	put("has_leader", "1 while this node knows a leader.", one[s.Leader != ""])
-	put("leads", "1 while this node leads.", one[c.Leading() != nil])
-	put("leaders_total", "How often this node has got a new leader.", float64(g.leaders.Load()))
-	put("failure_tolerance", "How many more nodes with a vote the cluster can lose; negative: it has lost too many.", float64(s.Spare))
-	put("open_commands", "Commands of this node that wait for the log.", float64(open))
-	put("repeated_commands_total", "Commands that were sent again, because a leader had not run them.", float64(again))
-	put("log_entries", "Entries that this node keeps in its log.", float64(g.entries.Last().Index-g.entries.LastTrimmed().Index))
-	put("copies", "Copies of the store that this node is sending.", float64(g.copies.Load()))
+	put("has_leader", "1 if this node knows the current leader.", one[s.Leader != ""])
+	put("leads", "1 if this node is the leader.", one[c.Leading() != nil])
+	put("leaders_total", "Leader changes seen by this node.", float64(g.leaders.Load()))
+	put("failure_tolerance", "Additional voter failures that the cluster can tolerate. Negative if the quorum is lost.", float64(s.Spare))
+	put("open_commands", "Commands from this node that are waiting to be committed.", float64(open))
+	put("repeated_commands_total", "Commands resent after a leader change or a reconnect.", float64(again))
+	put("log_entries", "Entries in this node's Raft log.", float64(g.entries.Last().Index-g.entries.LastTrimmed().Index))
+	put("copies", "Snapshots that this node is currently sending.", float64(g.copies.Load()))
 	to <- g.commitWait
 	for _, n := range s.Nodes {
-		put("unreachable_seconds", "For how long a node has not been heard; 0: it is running.", float64(n.AwayMs)/1000, n.Name)
-		put("lag_entries", "By how many entries a node is behind the one that has most.", float64(n.Behind), n.Name)
-		put("clock_ahead_seconds", "How far the clock of a node's machine is ahead of this one's.", float64(n.AheadMs)/1000, n.Name)
-		put("store_differs", "1 if the store of a node has differed from this one's.", one[n.Differs], n.Name)
-		put("settings_differ", "1 while the tenants, policies, keys or assistants of a node differ from this one's.",
+		put("unreachable_seconds", "Time since a node's last heartbeat, or 0 if the node is reachable.", float64(n.AwayMs)/1000, n.Name)
+		put("lag_entries", "Log entries by which a node lags the most up-to-date node.", float64(n.Behind), n.Name)
+		put("clock_ahead_seconds", "Offset of a node's system clock from this node's. Positive means ahead.", float64(n.AheadMs)/1000, n.Name)
+		put("store_differs", "1 if a node's store has diverged from this node's.", one[n.Differs], n.Name)
+		put("settings_differ", "1 if a node's tenants, policies, keys or assistants differ from this node's.",
 			one[n.Ready && n.Settings != g.heartbeat.Load().Settings], n.Name)
 	}
 }
 
 func newCommitWait() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "kith_cluster_commit_seconds", Help: "From a proposal of this node until most nodes have it, and this one has applied it.",
+		Name: "kith_cluster_commit_seconds", Help: "Time from proposing a log entry until it is committed and applied on this node.",
 		Buckets: prometheus.ExponentialBuckets(0.00025, 2, 15),
 	})
 }

@@ -26,37 +26,40 @@ import (
 	"kith/actors/entity"
 )
 
-// All members have the same key, and accept only that one. There is no authority, no host name and no date in it: a node
-// with a wrong clock or a new address still gets in, and whoever is a member has the whole store anyway.
+// All members share one TLS key and accept only that key. Certificate authorities, hostnames and expiry
+// dates are not checked, so a node with a wrong clock or a new address can still connect. Separate keys
+// would add little, because every member has the entire store.
 
 // transport makes authenticated requests to other nodes.
 type transport struct {
-	cluster, id uint64 // 0 before it has joined
-	addr        string // at which the others reach it
+	cluster, id uint64 // zero until the node has joined
+	addr        string // this node's advertised address
 	pin         [sha256.Size]byte
-	own         []tls.Certificate // empty: it only has an invitation
+	own         []tls.Certificate // empty while joining with an invitation
 
 	rpcs, streams *http.Client
 }
 
 const (
-	// connectTimeout bounds connecting, the handshake, and the wait for the first line of a stream.
+	// connectTimeout is the timeout for dialing, for the TLS handshake, and for a stream's headers.
 	connectTimeout = 3 * time.Second
-	// stallTimeout is how long the bytes of a stream may wait for the other machine. Then the stream ends, and begins again.
+	// stallTimeout is how long data on a stream may remain unacknowledged before the stream is closed and
+	// redialed.
 	stallTimeout = 3 * time.Second
-	// maxFrameBytes bounds a message in a stream. An entry has at most a group's rows, and its events.
+	// maxFrameBytes limits the size of a stream frame. A frame must fit the rows and events of one group
+	// commit.
 	maxFrameBytes = 256 << 20
-	// maxRPCBytes bounds a question or an answer in JSON.
+	// maxRPCBytes limits the size of a JSON request or response.
 	maxRPCBytes = 64 << 20
 )
 
-// The headers of a request between members.
+// HTTP headers used between members.
 const (
 	clusterField, fromField, toField, addrField = "Kith-Cluster", "Kith-From", "Kith-To", "Kith-Address"
 	indexField                                  = "Kith-Index"
 )
 
-var errWrongKey = errors.New("it has another key: it belongs to another cluster, or has another cluster.secret_file")
+var errWrongKey = errors.New("cluster key mismatch: the node belongs to another cluster or uses a different cluster.secret_file")
 
 // newTransport returns a transport with the cluster's key.
 func newTransport(seed []byte) (*transport, error) {
@@ -64,7 +67,7 @@ func newTransport(seed []byte) (*transport, error) {
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: ownFormat}}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("make the cluster's certificate: %w", err)
+		return nil, fmt.Errorf("create the cluster certificate: %w", err)
 	}
 	return pinnedTransport(pinOf(key), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
 }
@@ -73,7 +76,7 @@ func pinOf(key ed25519.PrivateKey) [sha256.Size]byte {
 	return sha256.Sum256(key.Public().(ed25519.PublicKey))
 }
 
-// pinnedTransport returns a transport to whoever has the key with a hash.
+// pinnedTransport returns a transport that connects only to nodes whose public key hashes to pin.
 func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 	l := &transport{pin: pin, own: own}
 	client := func(dialer *net.Dialer) *http.Client {
@@ -82,7 +85,7 @@ func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 			DialContext: dialer.DialContext, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: time.Minute, DisableCompression: true, MaxIdleConnsPerHost: 8,
 			TLSClientConfig: &tls.Config{
 				MinVersion: tls.VersionTLS13, Certificates: own,
-				InsecureSkipVerify: true, // The key is checked instead of a name.
+				InsecureSkipVerify: true, // VerifyConnection checks the pinned key instead.
 				VerifyConnection: func(s tls.ConnectionState) error {
 					if !l.isMember(&s) {
 						return errWrongKey
@@ -101,11 +104,11 @@ func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 
 func setStallTimeout(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallTimeout.Milliseconds())) // Then it takes longer.
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallTimeout.Milliseconds())) // On failure, stalls just take longer to detect.
 	})
 }
 
-// isMember reports whether the other side of a connection has proved that it has the key.
+// isMember reports whether the peer presented a certificate with the cluster key.
 func (l *transport) isMember(s *tls.ConnectionState) bool {
 	if s == nil || len(s.PeerCertificates) == 0 {
 		return false
@@ -119,7 +122,8 @@ func (l *transport) close() {
 	l.streams.CloseIdleConnections()
 }
 
-// An address is where a request goes. Another member that listens there by now refuses it, unless id is 0.
+// address is the destination of a request. If id is not zero, any other member listening at addr rejects
+// the request.
 type address struct {
 	id   uint64
 	addr string
@@ -141,7 +145,8 @@ func statusOf(err error) int {
 	return 0
 }
 
-// request returns the response if it is no refusal. The caller closes its body.
+// request sends a request to a peer, and converts an error response to a *remoteError. On success, the
+// caller must close the response body.
 func (l *transport) request(ctx context.Context, to address, method, path string, body io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+to.addr+path, body)
 	if err != nil {
@@ -158,12 +163,12 @@ func (l *transport) request(ctx context.Context, to address, method, path string
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, errors.Unwrap(err) // Without the address, which may have the name of a file.
+		return nil, errors.Unwrap(err) // Strip the URL, which may contain a file name.
 	}
 	if resp.StatusCode < http.StatusMultipleChoices {
 		return resp, nil
 	}
-	defer resp.Body.Close() //nolint:errcheck // It was only read.
+	defer resp.Body.Close() //nolint:errcheck // There is nothing to flush.
 	refused := &remoteError{status: resp.StatusCode}
 	if json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(&refused.why) != nil {
 		refused.why = *errPeerBadStatus.With(resp.Status)
@@ -171,7 +176,7 @@ func (l *transport) request(ctx context.Context, to address, method, path string
 	return nil, refused
 }
 
-// call sends a question in JSON, and decodes the answer.
+// call sends a JSON request and decodes the response into answer.
 func (l *transport) call(ctx context.Context, to address, path string, question, answer any) error {
 	text, err := json.Marshal(question)
 	if err != nil {
@@ -184,17 +189,17 @@ func (l *transport) call(ctx context.Context, to address, path string, question,
 	return errors.Join(json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(answer), resp.Body.Close())
 }
 
-// refuse answers a request with an error.
+// refuse writes a JSON error response.
 func refuse(w http.ResponseWriter, status int, err error) {
 	why, ok := errors.AsType[*entity.Error](err)
 	if !ok {
-		why = errPeerFailed.With(err) // Only an operator sees it.
+		why = errPeerFailed.With(err) // Only operators see this detail.
 	}
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(why) // The other side notices.
+	_ = json.NewEncoder(w).Encode(why) // The peer detects a truncated response.
 }
 
-// jsonHandler returns the handler for a question in JSON.
+// jsonHandler adapts a function to an HTTP handler with a JSON request and response.
 func jsonHandler[Req, Resp any](answer func(*http.Request, Req) (Resp, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var q Req
@@ -208,15 +213,17 @@ func jsonHandler[Req, Resp any](answer func(*http.Request, Req) (Resp, error)) h
 		case err != nil:
 			refuse(w, http.StatusUnprocessableEntity, err)
 		default:
-			_ = json.NewEncoder(w).Encode(a) // The other side notices.
+			_ = json.NewEncoder(w).Encode(a) // The peer detects a truncated response.
 		}
 	}
 }
 
-// A stream begins as a request, and then carries frames from whoever has made it: length(4) bytes.
+// A stream is an upgraded HTTP request. It carries frames from client to server, each prefixed with a
+// 4-byte length.
 const streamMethod, streamProtocol = "PATCH", "kith/1"
 
-// openStream returns a stream, which ends with ctx, and the headers of the response.
+// openStream opens a stream and returns it with the response headers. The stream is closed when ctx is
+// done.
 func (l *transport) openStream(ctx context.Context, to address, path string, timeout time.Duration) (io.ReadWriteCloser, http.Header, error) {
 	opening, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -226,28 +233,28 @@ func (l *transport) openStream(ctx context.Context, to address, path string, tim
 	}
 	conn, ok := resp.Body.(io.ReadWriteCloser)
 	if !ok {
-		return nil, nil, errors.Join(errors.New("the other node opens no stream"), resp.Body.Close())
+		return nil, nil, errors.Join(errors.New("the peer did not upgrade the connection to a stream"), resp.Body.Close())
 	}
-	context.AfterFunc(ctx, func() { _ = conn.Close() }) // Its writer notices.
+	context.AfterFunc(ctx, func() { _ = conn.Close() }) // Closing unblocks the writer.
 	return conn, resp.Header, nil
 }
 
-// readStream accepts a stream, and calls take with each frame until ctx ends, or the stream does, or no frame has come for
-// a time that is not 0. The bytes are valid until take returns.
+// readStream accepts a stream and calls take for each frame until ctx is done or the stream fails. If
+// silence is not zero, it is the idle timeout. A frame is valid only until take returns.
 func readStream(ctx context.Context, w http.ResponseWriter, index uint64, silence time.Duration, take func(frame []byte) error) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return
 	}
-	defer conn.Close()                                      //nolint:errcheck // It was only read.
-	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // Likewise.
-	_ = conn.SetDeadline(time.Time{})                       // Reading fails, too.
+	defer conn.Close()                                      //nolint:errcheck // There is nothing to flush.
+	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // Closing unblocks the read.
+	_ = conn.SetDeadline(time.Time{})                       // If this fails, so does the read.
 	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n", streamProtocol, indexField, index)
 	const keptBytes = 1 << 20
 	in, frame := bufio.NewReaderSize(buffered, 64<<10), make([]byte, 4)
 	for err == nil {
 		if silence > 0 && in.Buffered() == 0 {
-			_ = conn.SetReadDeadline(time.Now().Add(silence)) // Likewise.
+			_ = conn.SetReadDeadline(time.Now().Add(silence)) // If this fails, so does the read.
 		}
 		if _, err = io.ReadFull(in, frame[:4]); err != nil {
 			return
@@ -265,7 +272,7 @@ func readStream(ctx context.Context, w http.ResponseWriter, index uint64, silenc
 	}
 }
 
-// appendFrame appends a frame whose bytes are appended by fill.
+// appendFrame appends a length-prefixed frame to b, calling fill to append the payload.
 func appendFrame(b []byte, fill func([]byte) ([]byte, error)) ([]byte, error) {
 	start := len(b)
 	filled, err := fill(append(b, 0, 0, 0, 0))

@@ -14,7 +14,8 @@ import (
 const (
 	// maxUnauthenticated limits peer connections that have not finished the handshake.
 	maxUnauthenticated = 128
-	// maxPendingJoins bounds the join requests of unauthenticated peers that are being decided. Each takes a member's connection to the leader.
+	// maxPendingJoins limits concurrent join requests from unauthenticated peers, because each request
+	// uses one of the leader's member connections.
 	maxPendingJoins = 8
 )
 
@@ -23,11 +24,11 @@ const (
 // address that has the most.
 type peerListener struct {
 	net.Listener
-	members chan struct{} // has an element for each connection that was let in
-	joins   chan struct{} // and for each join request
+	members chan struct{} // semaphore for authenticated connections
+	joins   chan struct{} // semaphore for join requests
 
-	mu              sync.Mutex  // guards unauthenticated, and the field member of all connections
-	unauthenticated []*peerConn // the oldest first
+	mu              sync.Mutex  // guards unauthenticated and peerConn.member
+	unauthenticated []*peerConn // oldest first
 }
 
 // peerConn is an inbound connection from another node.
@@ -35,7 +36,7 @@ type peerConn struct {
 	net.Conn
 	listener *peerListener
 	from     netip.Addr
-	member   bool // it has an element in members
+	member   bool // holds a slot in listener.members
 }
 
 type peerConnKey struct{}
@@ -52,12 +53,13 @@ func (p *peerListener) Accept() (net.Conn, error) {
 	}
 	pc := &peerConn{Conn: conn, listener: p, from: conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()}
 	if evicted := p.add(pc); evicted != nil {
-		_ = evicted.Close() // Its reader notices.
+		_ = evicted.Close() // Closing unblocks the reader.
 	}
 	return pc, nil
 }
 
-// add adds an unauthenticated peer, and returns the one that has to go for it, or nil.
+// add tracks a new unauthenticated connection. If that exceeds the limit, it returns the connection to
+// evict.
 func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,7 +76,8 @@ func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	return evicted
 }
 
-// drop reports whether a connection was among the unauthenticated peers. mu is held.
+// drop removes pc from the unauthenticated list and reports whether it was there. The caller must hold
+// p.mu.
 func (p *peerListener) drop(pc *peerConn) bool {
 	i := slices.Index(p.unauthenticated, pc)
 	if i >= 0 {
@@ -83,13 +86,14 @@ func (p *peerListener) drop(pc *peerConn) bool {
 	return i >= 0
 }
 
-// withPeerConn is http.Server.ConnContext.
+// withPeerConn implements http.Server.ConnContext.
 func withPeerConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, peerConnKey{}, c.(*tls.Conn).NetConn())
 }
 
-// admit counts the connection of a request as a member's, and reports whether there was room in time. The handshake is too
-// early for that: tls.Config.VerifyConnection runs before the other side has proved that the key is its own.
+// admit marks a request's connection as authenticated. It returns false if no slot becomes free in time.
+// This cannot be done in tls.Config.VerifyConnection, which runs before the peer has proved possession of
+// its key.
 func (p *peerListener) admit(ctx context.Context) bool {
 	pc := ctx.Value(peerConnKey{}).(*peerConn)
 	p.mu.Lock()
@@ -107,7 +111,7 @@ func (p *peerListener) admit(ctx context.Context) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if pc.member = p.drop(pc); !pc.member { // It was closed meanwhile.
+	if pc.member = p.drop(pc); !pc.member { // The connection was closed in the meantime.
 		<-p.members
 	}
 	return pc.member
@@ -124,10 +128,10 @@ func (pc *peerConn) Close() error {
 	return pc.Conn.Close()
 }
 
-// limitUnauthenticated gives an unauthenticated peer little time for the rest of a request, and no second one.
+// limitUnauthenticated sets short deadlines and disables keep-alive for an unauthenticated request.
 func limitUnauthenticated(w http.ResponseWriter) {
 	w.Header().Set("Connection", "close")
 	c := http.NewResponseController(w)
-	_ = c.SetReadDeadline(time.Now().Add(connectTimeout)) // If that fails, so does reading.
-	_ = c.SetWriteDeadline(time.Now().Add(rpcTimeout))    // Likewise.
+	_ = c.SetReadDeadline(time.Now().Add(connectTimeout)) // If this fails, so does the read.
+	_ = c.SetWriteDeadline(time.Now().Add(rpcTimeout))    // If this fails, so does the write.
 }

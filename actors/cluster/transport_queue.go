@@ -10,10 +10,10 @@ import (
 // sendQueue buffers the items for one stream. Adding never blocks. On overflow the stream ends, so
 // the receiver never sees a silent gap.
 type sendQueue[T any] struct {
-	limit int // of the weights that wait
+	limit int // maximum total weight of queued items
 	more  chan struct{}
 
-	mu      sync.Mutex // guards what is below
+	mu      sync.Mutex // guards the fields below
 	open    bool
 	waiting []T
 	weight  int
@@ -23,7 +23,7 @@ func newSendQueue[T any](limit int) *sendQueue[T] {
 	return &sendQueue[T]{limit: limit, more: make(chan struct{}, 1)}
 }
 
-// add drops the item if there is no stream.
+// add queues an item, or drops it if the queue is closed.
 func (o *sendQueue[T]) add(item T, weight int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -35,25 +35,26 @@ func (o *sendQueue[T]) add(item T, weight int) {
 	}
 	select {
 	case o.more <- struct{}{}:
-	default: // The writer has been told.
+	default: // A wakeup is already pending.
 	}
 }
 
-// reset drops what waits, and says whether items are kept from now on.
+// reset discards all queued items, and opens or closes the queue.
 func (o *sendQueue[T]) reset(open bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.open, o.waiting, o.weight = open, nil, 0
 }
 
-var errTooSlow = errors.New("it reads too slowly")
+var errTooSlow = errors.New("stream queue overflowed: the receiver is too slow")
 
-// writeTo writes the frames of all items until ctx or the stream ends. What has come during one write goes into the next.
+// writeTo encodes and writes queued items until ctx is done or the stream fails. Items queued during a
+// write are batched into the next write.
 func (o *sendQueue[T]) writeTo(ctx context.Context, conn io.ReadWriter, frames func([]byte, []T) ([]byte, error)) error {
 	defer o.reset(false)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go func() { // It ends when the stream is closed. Nothing comes but its end.
+	go func() { // The peer never sends data, so Read returns only when the stream closes.
 		_, err := conn.Read(make([]byte, 1))
 		cancel(err)
 	}()

@@ -13,31 +13,32 @@ import (
 	"kith/actors/pb"
 )
 
-// A checker checks everything that a world does. It keeps two models of the store: what all
-// Steps so far have written, and what is durable. It repeats each Step without cached rows on
-// the first model, and each query on the second. After a crash the disk must hold the durable
-// model, either without or with the whole group that was being synced. It must also hold
-// everything that any client or entity was told.
+// checker verifies a world against two models of the store: the current model, which includes every Step's
+// writes, and the durable model. It reruns each Step with a cold cache on the current model, and each
+// query on the durable model.
+//
+// After a crash, the disk must match the durable model plus either all or none of the group that was being
+// synced. It must also contain every write whose result was sent to a client or an entity.
 type checker struct {
 	w *world
 
-	current  *Model      // what all Steps have written
-	durable  *Model      // what is durable
+	current  *Model      // includes unsynced writes
+	durable  *Model      // synced writes only
 	queued   commitState // since the last Take
 	inFlight commitState // being synced
 
-	steps        map[entity.Ref]int // Steps that wrote, by entity
-	durableSteps map[entity.Ref]int // of those, the durable ones
-	claims       map[any]claim      // the claim of a call or an event, by pointer
+	steps        map[entity.Ref]int // number of Steps that wrote rows, by entity
+	durableSteps map[entity.Ref]int // like steps, but counting only durable Steps
+	claims       map[any]claim      // keyed by *entity.Call or *entity.Event
 	sent         map[sender][]*entity.Call
-	released     []claim // claims that somebody has received
+	released     []claim // claims whose reply or event has been delivered
 
 	heads        map[entity.Ref]uint64 // seq of the last event published
 	oracle       *oracle
 	files        fileModel
-	oracleOff    bool   // the oracle does not follow what happens any more
+	oracleOff    bool   // the oracle is disabled
 	commits      int    // commits so far
-	guardianCode string // for the next guardian; empty: there is none
+	guardianCode string // unused guardian invitation code, if any
 }
 
 // A commitState holds the writes and effects that become durable with one fsync.
@@ -53,7 +54,8 @@ type sender struct {
 	to     entity.Ref
 }
 
-// A claim says that an entity has completed a number of Steps that wrote rows.
+// claim is the durability guarantee implied by a reply or an event: the entity's writes up to the given
+// step must survive a crash.
 type claim struct {
 	ref  entity.Ref
 	step int
@@ -69,8 +71,8 @@ func newChecker(w *world) *checker {
 	}
 }
 
-// observe checks each outcome when it is produced, by repeating the Step with rows from the
-// store only.
+// observe checks a Step's outcome against a rerun with a cold cache, and records its effects in the
+// models.
 func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) {
 	if b != nil && !j.Refused() {
 		c.compare(b, j, env, out)
@@ -129,7 +131,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 	c.queued.effects = append(c.queued.effects, c.oracle.observeTimers(b, j, env, out), c.oracle.observeForwards(j, out), c.oracle.observeSides(ref, j, env, out), c.oracle.observeViews(ref, j, env, out))
 	for _, e := range out.Events {
 		c.claims[e] = cl
-		if becameLarge(e) { // Those who have made it so get the event.
+		if becameLarge(e) { // The members whose join made the conversation large also receive this event.
 			c.queued.effects = append(c.queued.effects, c.oracle.observeMemberRows(ref, out.Writes, true))
 		}
 		c.queued.effects = append(c.queued.effects, c.oracle.observeEvent(e), c.oracle.observeMentions(e, env))
@@ -232,17 +234,17 @@ func (c *checker) submit(call *entity.Call) {
 	c.w.core.Submit(call, func(res entity.Result) {
 		c.onReply(res)
 		if cl, ok := c.claims[call]; ok {
-			if cl.step > c.durableSteps[cl.ref] { // A crash would show this too, but rarely comes at this moment.
+			if cl.step > c.durableSteps[cl.ref] { // Check directly, because a random crash rarely hits this window.
 				c.w.fail("%s on %s was answered before it was durable", cl.what, cl.ref)
 			}
 			c.released = append(c.released, cl)
-		} else { // The call was refused before it reached the entity.
+		} else { // The call was rejected before it reached the entity.
 			c.sent[from] = slices.DeleteFunc(c.sent[from], func(other *entity.Call) bool { return other == call })
 		}
 	})
 }
 
-// onReply keeps what later calls need of the result of a command.
+// onReply saves the parts of a reply that later calls need.
 func (c *checker) onReply(res entity.Result) {
 	if reply, ok := res.Reply.(*pb.InviteGuardianResponse); ok {
 		c.guardianCode = reply.Code
@@ -295,8 +297,8 @@ func (c *checker) checkQuery(call *entity.Call, res entity.Result) {
 	}
 }
 
-// withRevision returns the durable model with the node's row that numbers the commits. No Step
-// writes that row.
+// withRevision returns the durable model plus the revision row, which the model lacks because no Step
+// writes it.
 func (c *checker) withRevision() entity.Reader {
 	return rowsWithRevision{c.durable, entity.RevisionRow(c.lastCommit())}
 }
@@ -338,9 +340,9 @@ func (r rowsWithRevision) Get(key []byte) ([]byte, bool, error) {
 // Published checks the order of events and records them as received.
 func (c *checker) Published(e *entity.Event) {
 	if e.Seq == 0 {
-		return // It is a signal, which may be lost.
+		return // Signals are unordered and may be lost.
 	}
-	if anew := c.oracleOff && e.Seq == 1; e.Seq != c.heads[e.Ref]+1 && !anew { // Somebody has the id of an erased person now.
+	if anew := c.oracleOff && e.Seq == 1; e.Seq != c.heads[e.Ref]+1 && !anew { // A log restarts at 1 if an erased user's ID is reused.
 		c.w.fail("%s: event %d was published after %d", e.Ref, e.Seq, c.heads[e.Ref])
 	}
 	c.heads[e.Ref] = e.Seq
@@ -364,7 +366,7 @@ func (c *checker) checkAfterCrash() error {
 		return err
 	}
 	if diff != "" && c.inFlight.steps != nil {
-		c.onSync() // Then the whole group must be on the disk.
+		c.onSync() // The only other valid state includes the entire in-flight group.
 		if diff, err = c.durable.Diff(rows); err != nil {
 			return err
 		}
@@ -407,7 +409,7 @@ func jobName(j *host.Job) string {
 	case j.IsSweep():
 		return "sweep"
 	case !j.IsTell():
-		return "forget a tell"
+		return "delete inbox row"
 	case j.Tell().Call.Method == nil:
 		return "an unknown tell"
 	default:

@@ -10,26 +10,27 @@ import (
 	"kith/actors/host"
 )
 
-// While the node runs and while it does not, the machine's clock is set wrong, by hours or by
-// years. It is also set right, by hand and by time servers. Sometimes an operator confirms the
-// clock, not always correctly. The world keeps the real time. The node's time may be ahead of
-// it only by as much as the node was told, and behind it only by the time that nobody could
-// measure.
+// The simulation skews the system clock by hours or years, whether or not the node is running, and
+// corrects it manually or through NTP. A simulated operator sometimes accepts the clock, even when it is
+// wrong.
+//
+// The world tracks the true time. The node's time may be ahead only by an offset that it was made to
+// accept, and behind only by downtime that it could not measure.
 
-// clocks holds the machine's clock and the real time.
+// clocks holds the simulated system clock and the true time.
 type clocks struct {
-	now     time.Time // the time of the machine's clock
-	real    time.Time // the real time
+	now     time.Time // the system clock
+	real    time.Time // the true time
 	elapsed time.Duration
-	boot    uint64        // how often the machine was switched on
-	up      time.Duration // the time since the last start
-	synced  bool          // the clock follows time servers
+	boot    uint64        // number of boots
+	up      time.Duration // uptime
+	synced  bool          // the clock is synchronized by NTP
 
-	ahead, behind time.Duration // limits for the difference between the node's time and the real time
+	ahead, behind time.Duration // maximum allowed error of the node's time
 	setBack       bool          // the node's time was set back at least once
-	earlier       int64         // the node's time when it last was earlier than before, in milliseconds; 0: never
+	earlier       int64         // node time after the last backward jump, in Unix milliseconds; zero if none
 
-	lags map[[2]int64]int64 // from when through when the node says that its time was behind, and by how much
+	lags map[[2]int64]int64 // clock lag reported by the node, by time interval
 }
 
 func newClocks() clocks {
@@ -54,7 +55,7 @@ const maxAutoCorrection = time.Hour
 // set changes the clock, usually to a wrong time.
 func (c *clocks) set(rng *rand.Rand) {
 	c.synced = false
-	c.ahead, c.behind = c.ahead+maxAutoCorrection, c.behind+maxAutoCorrection // The node follows a small difference.
+	c.ahead, c.behind = c.ahead+maxAutoCorrection, c.behind+maxAutoCorrection // The node adopts small offsets automatically.
 	const day = 24 * time.Hour
 	switch days := []int{-3000, -365, -30, 30, 365, 5 * 365}; rng.IntN(3) {
 	case 0:
@@ -66,9 +67,8 @@ func (c *clocks) set(rng *rand.Rand) {
 	}
 }
 
-// reboot simulates the time between two runs of the node. Usually nothing happens. Otherwise
-// the machine was off, perhaps for weeks, and nothing measured that time. Sometimes its clock
-// is also wrong afterwards.
+// reboot simulates the downtime between two runs. Usually only the process restarts. Otherwise the machine
+// is off for an unmeasured time of up to several weeks, and may boot with a wrong clock.
 func (c *clocks) reboot(rng *rand.Rand) {
 	if rng.IntN(3) > 0 {
 		return
@@ -84,8 +84,8 @@ func (c *clocks) reboot(rng *rand.Rand) {
 	}
 }
 
-// onRestart reads the time of the last commit. Time that has passed since then may be missing from
-// the node's time.
+// onRestart widens the allowed clock error, because the node may not know how much time has passed since
+// its last commit.
 func (w *world) onRestart() error {
 	view := w.db.Snapshot()
 	_, last, err := entity.ReadRevision(view)
@@ -98,7 +98,7 @@ func (w *world) onRestart() error {
 	return errors.Join(err, view.Close())
 }
 
-// checkTime describes the error in the time of a Step, or returns "".
+// checkTime returns a failure message if a Step's time is outside the allowed error, or "" otherwise.
 func (c *clocks) checkTime(now time.Time) string {
 	if off := now.Sub(c.real); off > c.ahead || -off > c.behind {
 		return fmt.Sprintf("the node's time is %v ahead of the real time; at most %v ahead or %v behind is allowed", off, c.ahead, c.behind)
@@ -106,9 +106,8 @@ func (c *clocks) checkTime(now time.Time) string {
 	return ""
 }
 
-// slack returns how many milliseconds too early a message may expire. If it was sent while the
-// clock was ahead, its age counts from when the node noticed that. The oracle notices it a
-// little later.
+// slack returns how many milliseconds early a message may expire. A message sent while the clock was ahead
+// ages from the moment the node detects the error, which is slightly before the oracle does.
 func (c *clocks) slack() int64 {
 	if c.setBack {
 		return time.Minute.Milliseconds()
@@ -131,17 +130,17 @@ func (w *world) changeClock() {
 
 // acceptClock simulates an operator who confirms that the clock is right.
 func (w *world) acceptClock() {
-	w.settle() // Like follow, while the earlier limits still apply.
+	w.settle() // Finish pending Steps under the old error limits.
 	off := w.now.Sub(w.real)
 	w.ahead, w.behind = max(0, off), max(0, -off)
 	w.detectSetBack(func() { w.core.AcceptClock() })
-	w.settle() // The confirmation is durable.
+	w.settle() // Make the confirmation durable.
 }
 
 func (w *world) sweep() { w.detectSetBack(w.core.Tick) }
 
-// detectSetBack detects that the node's time was set back. Messages with a later time then count as
-// sent at the new time.
+// detectSetBack calls look and checks whether the node's time moved backward. If so, messages with future
+// timestamps are treated as sent at the new time.
 func (w *world) detectSetBack(look func()) {
 	if w.core.ClockOffset() < 0 {
 		w.settle() // Request ids that are being deleted may still exist for a moment.

@@ -11,47 +11,49 @@ import (
 	"kith/storage"
 )
 
-// Machines are what the nodes of a Cluster run on: a log, disks and a network, with their faults. Only Advance and Settle let
-// them work. Their time is not that of the entities, for which hours go by between two heartbeats.
+// Machines simulates the Raft log, disks and network under a Cluster, including faults. It makes progress
+// only during Advance and Settle. Its clock is independent of the entities' clock, which may advance by
+// hours between two heartbeats.
 type Machines interface {
 	Advance(time.Duration)
-	// StartFaults begins faults, and StopFaults ends them.
+	// StartFaults and StopFaults turn fault injection on and off.
 	StartFaults()
 	StopFaults()
-	// CutAllPower cuts the power of all for a moment.
+	// CutAllPower briefly cuts the power to all nodes.
 	CutAllPower()
 	// Settle waits until done is true and all nodes have applied everything, and compares their stores.
 	Settle(what string, done func() bool)
 	Err() error
 }
 
-// A Cluster is the crash simulation for several nodes: the same calls and the same oracle. The Machines say when a Node
-// starts, leads and ends. Clients call through any of them, and repeat at another one what was not answered.
+// Cluster runs the crash simulation's workload and oracle on several nodes. Machines determines when each
+// Node starts, leads and stops. Clients connect to random nodes and retry unanswered calls elsewhere.
 //
-// The models follow the latest leader. An earlier one that knows nothing of it runs no more Steps, but its last group is
-// still on its way. And the oracle knows one durable state, so a query waits until its node has exactly that.
+// The models track the latest leader. A deposed leader runs no more Steps, even before it learns of its
+// successor, but its last group may still be in flight. The oracle has only one durable state, so each
+// query waits until its node has reached exactly that state.
 type Cluster struct {
-	// NewIDs is a mutant of the clients: they repeat a call with another request id.
+	// NewIDs enables a deliberate client bug: retries use a new request ID.
 	NewIDs bool
-	// Counts gets how often each thing has happened.
+	// Counts holds named counters of simulation events.
 	Counts map[string]int
 
 	*driver
 	machines Machines
-	nodes    []*Node // that run
-	term     *Term   // nil: nobody leads
-	last     *Term   // the latest one that has begun
+	nodes    []*Node // running nodes
+	term     *Term   // nil while there is no leader
+	last     *Term   // the most recently started term
 
-	queued, inFlight *batch // of the Steps since the last Take, and of the group that is being committed; nil: there is none
+	queued, inFlight *batch // Steps since the last Take, and Steps being committed; may be nil
 	events           map[logPosition]emittedEvent
-	releasedRevision uint64 // the last commit of a node that has told a client something
+	releasedRevision uint64 // highest revision exposed to any client
 	clients
 }
 
 // A batch is the Steps that are committed as one group.
 type batch struct {
 	term      uint64
-	committed bool // some node has applied it
+	committed bool // applied by at least one node
 }
 
 // A logPosition identifies an event in an entity's log.
@@ -76,7 +78,7 @@ func NewCluster(run Run, m Machines, features ...entity.Feature) (*Cluster, erro
 	return d.w.cluster, nil
 }
 
-// Bootstrap prepares the store with which all nodes begin.
+// Bootstrap initializes the store that all nodes start from.
 func (c *Cluster) Bootstrap(db *storage.DB) error {
 	_, err := host.NewReplica(c.w.config(db))
 	return err
@@ -141,17 +143,17 @@ func (c *Cluster) step() {
 	}
 }
 
-// tick lets the machines work for at most some time.
+// tick advances the machines by a random duration below most, and reconnects clients.
 func (c *Cluster) tick(most time.Duration) {
 	c.machines.Advance(time.Duration(c.w.rng.Int64N(int64(most))))
 	c.reconnect()
 }
 
-// query runs a query, and reports whether any could run.
+// query runs one pending query. It returns false if no query is ready.
 func (c *Cluster) query() bool {
 	first := c.w.rng.IntN(len(c.nodes) + 1)
 	for i := range len(c.nodes) + 1 {
-		queries := &c.w.queries // Those of the leader's consumers and questions.
+		queries := &c.w.queries // The leader's consumer callbacks and asks.
 		if at := (first + i) % (len(c.nodes) + 1); at < len(c.nodes) {
 			if queries = &c.nodes[at].queries; len(*queries) > 0 && !c.nodes[at].caughtUp() {
 				continue
@@ -168,13 +170,13 @@ func (c *Cluster) query() bool {
 }
 
 const (
-	// ticksPerSecond is about how often settle lets the machines work in a second of theirs.
+	// ticksPerSecond is the average number of ticks that settle runs per second of machine time.
 	ticksPerSecond = 500
-	// maxIdleTicks is how often in a row it does so in vain.
+	// maxIdleTicks is the number of consecutive ticks without progress after which settle fails.
 	maxIdleTicks = 60 * ticksPerSecond
 )
 
-// settle runs until a node leads and there is nothing left to do.
+// settle runs until there is a leader and no pending work.
 func (c *Cluster) settle() {
 	w := c.w
 	for lapses := 0; c.Err() == nil; {
@@ -184,11 +186,11 @@ func (c *Cluster) settle() {
 			lapses = 0
 		case c.term != nil && c.query():
 		case waits != "" && lapses == maxIdleTicks:
-			w.fail("nothing happens any more, and %s", waits)
+			w.fail("no progress: %s", waits)
 		case waits != "":
 			c.tick(4 * time.Millisecond)
 			if lapses++; lapses%ticksPerSecond == 0 && c.term != nil {
-				w.advance(time.Second) // A call may wait for an answer from outside that never comes.
+				w.advance(time.Second) // Lets calls time out if an external service never responds.
 			}
 		case len(w.timers) == 0:
 			return
@@ -198,15 +200,15 @@ func (c *Cluster) settle() {
 	}
 }
 
-// waitsFor says what the machines still have to do, or returns "".
+// waitsFor describes the work that is still pending, or returns "" if the cluster is idle.
 func (c *Cluster) waitsFor() string {
 	switch {
 	case c.term == nil:
-		return "nobody leads"
+		return "there is no leader"
 	case c.term.busy:
-		return "a commit has not ended"
+		return "a commit is still pending"
 	case c.unanswered > 0:
-		return "a call is not answered"
+		return "a call is still pending"
 	case slices.ContainsFunc(c.nodes, func(n *Node) bool { return len(n.queries) > 0 }):
 		return "a node lacks the last commit"
 	}
@@ -227,7 +229,7 @@ func (c *Cluster) compareNodes() {
 	}
 }
 
-// observe notes the outcome of a Step. call is nil if no client has asked for it.
+// observe records a Step's outcome. call is nil unless a client triggered the Step.
 func (c *Cluster) observe(call *entity.Call, out *entity.Outcome) {
 	for _, e := range out.Events {
 		c.events[logPosition{e.Ref, e.Seq}] = emittedEvent{e, c.queued}
@@ -242,10 +244,10 @@ func (c *Cluster) anyNode() *Node { return c.nodes[c.w.rng.IntN(len(c.nodes))] }
 // An Endpoint accepts client calls for a Node.
 type Endpoint interface {
 	fmt.Stringer
-	// Submit returns an error instead of calling done if it does not take a command.
+	// Submit queues a command. If it returns an error, done is never called.
 	Submit(call *entity.Call, done func(entity.Result)) *entity.Error
-	// Confirm says true when the node has everything that was committed before.
+	// Confirm calls its callback with true once the node has applied all previously committed entries.
 	Confirm(func(sure bool))
-	// Idle reports whether the node has passed on all that it has applied.
+	// Idle reports whether the node has published all applied entries.
 	Idle() bool
 }

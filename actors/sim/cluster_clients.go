@@ -7,51 +7,51 @@ import (
 	"kith/actors/entity"
 )
 
-// clients are those of a Cluster.
+// clients holds the state of a Cluster's simulated clients.
 type clients struct {
 	all        []*client
 	queries    []*pendingQuery
 	attempts   map[*entity.Call]*attempt
-	latest     map[sender]int // the last request that has reached each entity
-	requests   int            // so far
-	unanswered int            // requests and readings
+	latest     map[sender]int // serial of each sender's last processed request
+	requests   int            // total number of requests
+	unanswered int            // pending commands and queries
 }
 
 func newClients() clients {
 	return clients{attempts: map[*entity.Call]*attempt{}, latest: map[sender]int{}}
 }
 
-// A client sends the commands of a device to one node. If it loses that, it repeats them at another one, in order. It
-// gives up those without a request id, unless it knows that they were not done.
+// client sends one device's commands to a node. After a disconnect, it retries them in order on a random
+// node. It abandons commands without a request ID, unless it knows that they did not run.
 type client struct {
 	caller entity.Caller
-	node   *Node // nil: it has no connection
+	node   *Node // nil while disconnected
 	open   []*request
 }
 
-// A request is a command that a client wants done once.
+// request is a command that must take effect at most once across all its attempts.
 type request struct {
 	call    *entity.Call
 	serial  int
 	began   time.Duration
-	last    *attempt // nil: it is not sent
-	reached bool     // a Step of it is durable
-	done    bool     // one has changed rows
+	last    *attempt // nil until sent
+	reached bool     // an attempt's Step is durable
+	done    bool     // an attempt has changed rows
 }
 
-// An attempt is a request that was given to a node.
+// attempt is one submission of a request to a node.
 type attempt struct {
 	*request
-	left    bool   // its client has gone
-	denied  bool   // the node has said that it was not done
-	batch   *batch // of its last Step; nil: there was none
-	outcome string // of that Step
+	left    bool   // the client has disconnected
+	denied  bool   // the node reported that the command did not run
+	batch   *batch // batch of the latest Step; nil if none has run
+	outcome string // formatted outcome of the latest Step
 }
 
 // A pendingQuery is a query that has no reply yet.
 type pendingQuery struct {
 	call *entity.Call
-	node *Node // nil: it has to be asked again
+	node *Node // nil if the query must be resent
 }
 
 // dropOneIn is how many commands a client sends, on average, before its connection breaks.
@@ -75,7 +75,7 @@ func (c *Cluster) submit(call *entity.Call) {
 	}
 }
 
-// reconnect lets all go on who have no node.
+// reconnect assigns nodes to disconnected clients and resends their calls.
 func (c *Cluster) reconnect() {
 	for _, cl := range c.all {
 		c.send(cl)
@@ -87,7 +87,7 @@ func (c *Cluster) reconnect() {
 	}
 }
 
-// leave disconnects all from a node.
+// leave disconnects all clients from n.
 func (c *Cluster) leave(n *Node) {
 	for _, cl := range c.all {
 		if cl.node == n {
@@ -115,7 +115,7 @@ func (c *Cluster) drop(cl *client) {
 	})
 }
 
-// send sends what a client has not sent over its connection.
+// send submits the requests that cl has not yet sent on its current connection.
 func (c *Cluster) send(cl *client) {
 	if cl.node == nil && len(cl.open) > 0 && len(c.nodes) > 0 {
 		cl.node = c.anyNode()
@@ -141,7 +141,8 @@ func (c *Cluster) send(cl *client) {
 	}
 }
 
-// onStep checks that an attempt runs once, and later that its request takes effect once and in its turn.
+// onStep checks that an attempt runs only once. When the Step is durable, it also checks that the request
+// took effect at most once and in order.
 func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 	call := a.call
 	switch {
@@ -154,12 +155,13 @@ func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 	}
 	a.batch, a.outcome = c.queued, Format(entity.Outcome{Reply: out.Reply, Err: out.Err})
 	does := out.Err == nil && !out.Repeat && len(out.Writes) > 0
-	recent := c.w.elapsed-a.began < time.Hour // Request ids are not kept for ever.
+	recent := c.w.elapsed-a.began < time.Hour // Request IDs eventually expire.
 	c.w.check.queued.effects = append(c.w.check.queued.effects, func() {
 		if does && a.done && recent {
 			c.w.fail("%s with the request id %q has taken effect twice", call.Method.Name, call.RequestID)
 		}
-		// One that was given up may come at any time, and one that comes too soon is answered without a Step.
+		// Skip the order check for abandoned requests, which may arrive at any time, and for paced
+		// methods, which may be answered without a Step.
 		if from := (sender{call.Caller, call.To}); !a.reached && (call.RequestID != "" || !a.left) && call.Method.Pace == 0 {
 			if a.serial < c.latest[from] {
 				c.w.fail("%s of %s/%s was processed after a later call", call.Method.Name, call.Caller.User, call.Caller.Device)
@@ -170,7 +172,7 @@ func (c *Cluster) onStep(a *attempt, out *entity.Outcome) {
 	})
 }
 
-// onResult checks that the result of an attempt is that of its Step, which is committed.
+// onResult checks that an attempt's result matches the outcome of a committed Step.
 func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
 	call, code := a.call, entity.Code(0)
 	if res.Err != nil {
@@ -183,7 +185,7 @@ func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
 			c.drop(cl)
 		}
 		return
-	case call.Method.Pace != 0, call.To.Tenant != call.Caller.Tenant: // They may be answered without a Step.
+	case call.Method.Pace != 0, call.To.Tenant != call.Caller.Tenant: // These calls may be answered without a Step.
 	case a.batch == nil || !a.batch.committed:
 		c.w.fail("%s has answered %s, which is not committed: %s", n, call.Method.Name, got)
 	case got != a.outcome:
@@ -201,7 +203,8 @@ func (c *Cluster) onResult(cl *client, a *attempt, n *Node, res entity.Result) {
 	c.w.check.onReply(res)
 }
 
-// runQueryAt runs a query at a node, when that is sure to have all that any client has heard before.
+// runQueryAt runs a linearizable query on n, and checks that n has every commit that any client has
+// already seen.
 func (c *Cluster) runQueryAt(q *pendingQuery, n *Node) {
 	heard := c.releasedRevision
 	q.node = n
@@ -211,7 +214,7 @@ func (c *Cluster) runQueryAt(q *pendingQuery, n *Node) {
 		case !sure:
 			q.node = nil
 		case n.revision() < heard:
-			c.w.fail("%s would answer a query at commit %d, and a client has heard of %d", n, n.revision(), heard)
+			c.w.fail("%s would answer a query at revision %d, but a client has seen revision %d", n, n.revision(), heard)
 		default:
 			n.Query(q.call, func(res entity.Result) {
 				c.queries = slices.DeleteFunc(c.queries, func(other *pendingQuery) bool { return other == q })

@@ -10,7 +10,7 @@ import (
 	"kith/storage"
 )
 
-// A Node is a member of a Cluster from one start to its end.
+// Node is one run of a Cluster member, from startup to crash.
 type Node struct {
 	*host.Replica
 
@@ -18,7 +18,7 @@ type Node struct {
 	db       *storage.DB
 	endpoint Endpoint
 	queries  []func()
-	heads    map[entity.Ref]uint64 // the last event of each log that it has published, or had at its start
+	heads    map[entity.Ref]uint64 // last seq of each log that was published or present at startup
 	stopped  bool
 }
 
@@ -40,7 +40,7 @@ func (c *Cluster) Start(db *storage.DB, endpoint Endpoint) (n *Node, err error) 
 	return n, nil
 }
 
-// End is called when the node has lost its power.
+// End removes the node from the cluster after a power failure.
 func (n *Node) End() {
 	c := n.c
 	if n.stopped = true; c.last != nil && c.last.node == n {
@@ -52,7 +52,7 @@ func (n *Node) End() {
 
 func (n *Node) String() string { return n.endpoint.String() }
 
-// revision returns the number of the last commit in its store.
+// revision returns the last revision in the node's store.
 func (n *Node) revision() uint64 {
 	revision, _, err := entity.ReadRevision(n.db)
 	if err != nil {
@@ -61,7 +61,7 @@ func (n *Node) revision() uint64 {
 	return revision
 }
 
-// caughtUp reports whether it has the same commits as the leader, and so as the durable model.
+// caughtUp reports whether the node is at the leader's revision, and therefore matches the durable model.
 func (n *Node) caughtUp() bool { return n.c.term != nil && n.revision() == n.c.term.node.revision() }
 
 // queryScheduler is the Scheduler of a node's queries.
@@ -78,11 +78,12 @@ func (p queryScheduler) Query(f func()) bool {
 // nodeListener is the Listener of a node.
 type nodeListener struct{ n *Node }
 
-// Published checks that the node publishes the committed events, each once and in order, when their rows can be read.
+// Published checks that the node publishes only committed events, exactly once, in order, and after their
+// rows are visible.
 func (l nodeListener) Published(e *entity.Event) {
 	n, c := l.n, l.n.c
 	if e.Seq == 0 {
-		return // It is a signal, which may be lost.
+		return // Signals are unordered and may be lost.
 	}
 	switch want := c.events[logPosition{e.Ref, e.Seq}]; {
 	case want.Event == nil || !want.committed:
@@ -92,7 +93,7 @@ func (l nodeListener) Published(e *entity.Event) {
 	case e != want.Event && describe(e) != describe(want.Event):
 		c.w.fail("%s has published\n%s\nwant\n%s", n, describe(e), describe(want.Event))
 	case e.Revision > n.revision():
-		c.w.fail("%s has published event %d of %s before it has its rows", n, e.Seq, e.Ref)
+		c.w.fail("%s published event %d of %s before applying its rows", n, e.Seq, e.Ref)
 	}
 	n.heads[e.Ref], c.releasedRevision = e.Seq, max(c.releasedRevision, e.Revision)
 	c.Counts["events published"]++
@@ -104,7 +105,7 @@ func describe(e *entity.Event) string {
 	return fmt.Sprint(Format(entity.Outcome{Events: []*entity.Event{e}}), e.Revision, e.At, e.By, e.LastFor, e.Stubbed, e.Audience)
 }
 
-// A Term is the time in which a node runs the entities.
+// Term is a period in which one node is the leader and runs the entities.
 type Term struct {
 	*host.Core
 
@@ -112,11 +113,11 @@ type Term struct {
 	number uint64
 	wake   func()
 	over   bool
-	busy   bool // Commit has to be called, or has not returned
+	busy   bool // a call to Commit is pending or running
 }
 
-// Lead begins a term, whose node must have all entries of earlier ones. wake asks for a call of Commit. If a later term
-// has begun already, this one is over at once.
+// Lead starts a term on n, which must have applied all entries from earlier terms. The term calls wake
+// when it needs a call to Commit. If a later term has already started, the returned term is already over.
 func (n *Node) Lead(number uint64, wake func()) *Term {
 	c, w := n.c, n.c.w
 	t := &Term{node: n, number: number, wake: wake}
@@ -137,7 +138,8 @@ func (n *Node) Lead(number uint64, wake func()) *Term {
 	return t
 }
 
-// Open starts the entities, and reports whether they run. It may wait in the log's Append, and returns its error.
+// Open starts the entities and reports whether they are running. It may block in log.Append, and returns
+// any error from it.
 func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 	c := t.node.c
 	if t.over {
@@ -156,7 +158,7 @@ func (t *Term) Open(log host.ReplicatedLog) (bool, error) {
 	return true, nil
 }
 
-// End is called when the node knows that it leads no more.
+// End ends the term. Call it when the node learns that it has lost leadership.
 func (t *Term) End() {
 	if t.over {
 		return
@@ -168,7 +170,7 @@ func (t *Term) End() {
 	c.term, c.w.queues, c.w.queries, c.w.timers = nil, nil, nil, nil
 }
 
-// Commit commits groups until there is none. It waits in the log's Append, and returns its error.
+// Commit commits all pending groups. It blocks in the log's Append, and returns any error from it.
 func (t *Term) Commit() error {
 	c := t.node.c
 	for !t.over {
@@ -181,7 +183,7 @@ func (t *Term) Commit() error {
 		if err := t.Sync(g); err != nil || t.over {
 			return err
 		}
-		t.Applied(t.node) // A group may have nothing for the log.
+		t.Applied(t.node) // An empty group never reaches the log.
 		t.Release(g)
 	}
 	t.busy = false
@@ -192,7 +194,7 @@ func (t *Term) Commit() error {
 func (t *Term) Applied(by *Node) {
 	c := t.node.c
 	if c.last != t || c.inFlight == nil {
-		return // The leader has been faster, or the next one has it already.
+		return // Already recorded by this leader or its successor.
 	}
 	if c.inFlight.committed = true; by == t.node {
 		c.w.check.onSync()
@@ -200,7 +202,7 @@ func (t *Term) Applied(by *Node) {
 	}
 }
 
-// termScheduler is the Scheduler of a Term. After its end nothing runs.
+// termScheduler is the Scheduler of a Term. It drops all work once the term is over.
 type termScheduler struct {
 	*world
 	t *Term

@@ -13,8 +13,8 @@ import (
 	"kith/actors/pb"
 )
 
-// backfillFeature declares a consumer with backfill. Some runs of the node omit it, so that it
-// starts again on a store with many logs.
+// backfillFeature declares a consumer that uses backfill. Some runs omit the consumer, so that it later
+// has to backfill from a store with many logs.
 var backfillFeature = entity.Feature{Name: "historian", Parts: []entity.Part{
 	entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}, &pb.MessageRevoked{}, &pb.MemberJoined{}}, Backfill: true}),
 }}
@@ -25,9 +25,9 @@ type fakeConsumer struct {
 	w    *world
 	name string
 
-	wanted  map[entity.Ref][]uint64 // durable events of its types
-	handled map[entity.Ref]uint64   // the last of them that it has handled, or that was given up
-	panics  int                     // in a row
+	wanted  map[entity.Ref][]uint64 // seqs of the durable events that it subscribes to
+	handled map[entity.Ref]uint64   // last seq that was handled or dead-lettered
+	panics  int                     // consecutive panics
 }
 
 func newFakeConsumer(w *world, name string) *fakeConsumer {
@@ -45,12 +45,13 @@ func (w *world) startConsumers() map[string]host.Consumer {
 	return all
 }
 
-// recordEvents notes durable events.
+// recordEvents adds durable events to each consumer's expected list.
 func (w *world) recordEvents(events []*entity.Event) {
 	for _, f := range w.consumers {
 		for _, e := range events {
 			if w.reg.Consumer(f.name).Consumes(e.Type.Number) {
-				// The id of an erased person is used again. Consumers cannot tell the two logs apart: see decision 148.
+				// An erased user's ID was reused. Consumers cannot tell the two logs apart; see decision
+				// 148.
 				if old := f.wanted[e.Ref]; len(old) > 0 && e.Ref.Kind == pb.Kind_USER && e.Seq <= old[len(old)-1] {
 					f.handled[e.Ref] = max(f.handled[e.Ref], old[len(old)-1])
 				}
@@ -68,7 +69,7 @@ func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	w := f.w
 	w.trace("%s gets %s/%d", f.name, e.Ref, e.Seq)
 	if !slices.Contains(f.wanted[e.Ref], e.Seq) {
-		w.fail("%s: event %d came before it was durable, or is not wanted", f.name, e.Seq)
+		w.fail("%s: event %d was delivered before it was durable, or without a subscription", f.name, e.Seq)
 	}
 	f.checkComplete(e.Ref, e.Seq)
 	succeed := func() {
@@ -76,14 +77,14 @@ func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 		done(nil)
 	}
 	switch p := w.rng.IntN(32); {
-	case p == 0 && f.panics < 3: // After five it would be given up.
+	case p == 0 && f.panics < 3: // Five panics would dead-letter the event.
 		f.panics++
 		panic("a simulated panic")
 	case p < 3:
 		w.queries = append(w.queries, func() { done(errors.New("a simulated error")) })
 	case p < 5:
 		w.After(time.Hour, succeed)
-	case p < 7: // It says so twice.
+	case p < 7: // Acknowledge twice.
 		w.queries = append(w.queries, succeed, succeed)
 	default:
 		w.queries = append(w.queries, succeed)
@@ -91,17 +92,17 @@ func (f *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	f.panics = 0
 }
 
-// checkComplete checks that the consumer has handled every event of a log before a seq, except those
-// that were given up, or deleted before it could read them in the past.
+// checkComplete checks that the consumer has handled every event of a log before the given seq. It exempts
+// dead letters, and events deleted before a backfill could read them.
 func (f *fakeConsumer) checkComplete(ref entity.Ref, before uint64) {
 	for _, seq := range f.wanted[ref] {
 		if seq <= f.handled[ref] || seq >= before || f.name == backfillFeature.Name && !f.w.check.hasEvent(ref, seq) {
 			continue
 		}
-		view := f.w.db.Snapshot() // After a crash it may have a commit that the model does not have yet.
+		view := f.w.db.Snapshot() // After a crash, the store may be one commit ahead of the model.
 		f.w.recordDeadLetters(view, ref.Shard())
 		if err := view.Close(); err != nil || seq > f.handled[ref] {
-			f.w.fail("%s: event %d of %s has never come (%v)", f.name, seq, ref, err)
+			f.w.fail("%s: event %d of %s was never delivered (%v)", f.name, seq, ref, err)
 		}
 	}
 }
@@ -118,13 +119,13 @@ func (c *checker) hasEvent(ref entity.Ref, seq uint64) bool {
 
 var logTable = byte(proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// recordDeadLetters notes the events that are dead letters, before those are deleted after a month. That happens
-// when the time is set forward.
+// recordDeadLetters marks dead-lettered events as handled. It must run before the dead letters expire
+// after a month, which a clock jump can trigger.
 func (w *world) recordDeadLetters(rows entity.Reader, shard uint16) {
 	err := entity.ReadDeadLetters(rows, shard, func(p entity.DeadLetter) bool {
 		for _, f := range w.consumers {
 			if p.Method == f.name && p.Number > f.handled[p.From] {
-				w.trace("%s gives up %s/%d: %s", f.name, p.From, p.Number, p.Reason)
+				w.trace("%s dead-letters %s/%d: %s", f.name, p.From, p.Number, p.Reason)
 				f.handled[p.From] = p.Number
 			}
 		}
@@ -135,7 +136,7 @@ func (w *world) recordDeadLetters(rows entity.Reader, shard uint16) {
 	}
 }
 
-// checkConsumers checks at the end that every consumer has got everything.
+// checkConsumers checks at the end of a run that every consumer has received all its events.
 func (w *world) checkConsumers() {
 	for _, f := range w.consumers {
 		for ref, seqs := range f.wanted {

@@ -12,7 +12,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A Run is one simulation. Everything that happens in it depends on the seed.
+// Run configures one simulation run, which is fully determined by its seed.
 type Run struct {
 	Seed   uint64
 	Steps  int       // number of random actions before the final checks
@@ -28,7 +28,7 @@ type Run struct {
 	Trace func(format string, args ...any)
 }
 
-// CallCounts counts the successful and refused calls of a method, excluding retries.
+// CallCounts counts a method's successful and rejected calls, excluding retries.
 type CallCounts struct{ OK, Refused int }
 
 // Crash runs random calls of every method on the real host and the real storage. It simulates
@@ -70,12 +70,12 @@ func newDriver(run Run, features []entity.Feature) (*driver, error) {
 	return &driver{w: w, features: features}, nil
 }
 
-// run performs the given number of steps and then the final checks. A panic, also one of the
-// driver itself, is reported like any other failure.
+// run performs the given number of steps, followed by the final checks. Any panic, including one in the
+// driver, is reported as a failure.
 func (d *driver) run(steps int) {
 	defer func() {
 		if p := recover(); p != nil {
-			d.w.fail("a panic: %v\n%s", p, debug.Stack())
+			d.w.fail("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
 	for i := 0; i < steps && d.w.failure == nil; i++ {
@@ -98,7 +98,7 @@ func (d *driver) step() error {
 	case p < 6:
 		w.trace("crash")
 		return w.crash(p < 3)
-	case w.check.oracleOff && (p < 70 || p == 96 || p == 97): // The next cases are for the oracle.
+	case w.check.oracleOff && (p < 70 || p == 96 || p == 97): // Skip the actions that need the oracle.
 		w.advance(time.Second)
 	case p < 10:
 		d.probePost()
@@ -134,7 +134,7 @@ func (d *driver) step() error {
 	return nil
 }
 
-// call makes the next call.
+// call submits the next generated call.
 func (d *driver) call() {
 	d.w.advance(time.Millisecond)
 	if c := d.next(); c != nil {
@@ -164,7 +164,7 @@ func (d *driver) readLog() {
 		} else if got.Err == nil && got.Ended == t.isMember(viewer.User) {
 			w.fail("%s: ended for %s = %v, which is wrong", ref, viewer.User, got.Ended)
 		} else if !got.Ended && got.Err == nil {
-			t.subscribers[viewer.User] = true // They subscribe to the log.
+			t.subscribers[viewer.User] = true // The viewer is now subscribed.
 		}
 	})
 	after := w.rng.Uint64N(w.check.oracle.logs[ref] + 2)
@@ -234,10 +234,12 @@ func (d *driver) verify() {
 	}
 }
 
-// checkOrphanedRows returns an error if a row that lives with its message is there without it.
+// checkOrphanedRows returns an error if a row that should be deleted with its message has outlived the
+// message.
 func checkOrphanedRows(reg *entity.Registry, rows entity.Reader) error {
-	// These have only numbers then. The log says that a message was revoked, and who has hidden it does not see that either.
-	// A message that all have hidden is erased, but its copies stay until its author is.
+	// These tables may outlive a message, but then hold no content. Log records that the message was
+	// revoked, and the Hidden tables hide that record from users who deleted the message. ForwardedCopies
+	// tracks the copies of a message that everyone has deleted, until its author is erased.
 	found, err := reg.OrphanedRows(rows, "Log", "HiddenMessage", "HiddenCount", "ForwardedCopies")
 	for _, p := range found {
 		err = errors.Join(err, errors.New(p.String()))
@@ -275,7 +277,7 @@ func (d *driver) readEverything() {
 	w.settle()
 }
 
-// compareDialogs compares a user's dialogs, of all lists, with their memberships and sides.
+// compareDialogs checks the dialogs in all of a user's lists against the user's memberships and sides.
 func (d *driver) compareDialogs(viewer entity.Caller, in map[uint64]pb.Side) {
 	w := d.w
 	listed := map[uint64]pb.Side{}
@@ -291,7 +293,7 @@ func (d *driver) compareDialogs(viewer entity.Caller, in map[uint64]pb.Side) {
 					listed[item.ConversationId] = item.Side
 				}
 			}
-			if req.Requests && fmt.Sprint(listed) != fmt.Sprint(in) { // The last one: queries are answered in order.
+			if req.Requests && fmt.Sprint(listed) != fmt.Sprint(in) { // Queries complete in order, so this is the last response.
 				w.fail("%s has the dialogs %v, want %v", viewer.User, listed, in)
 			}
 		})

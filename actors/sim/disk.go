@@ -11,11 +11,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// powerCut returns the content of the disk after a power cut: everything that was synced, and
-// some blocks of the rest, which depend on the seed. Pebble's own CrashClone uses random
-// numbers in the order of a map, so a seed would not repeat the same run. Here the result for
-// each block depends only on the seed, the type of the file and the position in it, whatever
-// other files are on the disk.
+// powerCut returns the disk as it would be after a power failure, with all synced data and a random subset
+// of the unsynced blocks. Pebble's CrashClone is not reproducible, because it draws random numbers in map
+// order. Here, whether a block survives depends only on the seed, the file type and the offset.
 func powerCut(disk *vfs.MemFS, dir string, seed uint64) (*vfs.MemFS, error) {
 	synced := disk.CrashClone(vfs.CrashCloneCfg{})
 	full := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(seed, 0))})
@@ -37,10 +35,10 @@ func powerCut(disk *vfs.MemFS, dir string, seed uint64) (*vfs.MemFS, error) {
 	return synced, errors.Join(folder.Sync(), folder.Close())
 }
 
-// blockBytes is the size of a block, which a disk writes completely or not at all.
+// blockBytes is the size of an atomic disk write.
 const blockBytes = 4096
 
-// applyTornWrites adds those blocks to a file that were not synced but survive.
+// applyTornWrites copies a file's surviving unsynced blocks from full to synced.
 func applyTornWrites(synced, full *vfs.MemFS, name string, seed uint64, percent int) error {
 	if info, err := full.Stat(name); err != nil || info.IsDir() {
 		return err
@@ -51,7 +49,7 @@ func applyTornWrites(synced, full *vfs.MemFS, name string, seed uint64, percent 
 	}
 	kept, err := readFile(synced, name)
 	if err != nil && int(blockHash(seed, "entry"+path.Ext(name), 0)%100) >= percent {
-		return nil // Its directory entry is lost, and so is the file.
+		return nil // The file is lost with its directory entry.
 	}
 	for at := 0; at < len(all); at += blockBytes {
 		if int(blockHash(seed, path.Ext(name), at)%100) >= percent {
@@ -63,7 +61,7 @@ func applyTornWrites(synced, full *vfs.MemFS, name string, seed uint64, percent 
 		}
 		copy(kept[at:], block)
 		if at+len(block) == len(all) {
-			kept = kept[:len(all)] // It replaced a longer file.
+			kept = kept[:len(all)] // The file replaced a longer file.
 		}
 	}
 	f, err := synced.Create(name, vfs.WriteCategoryUnspecified)
@@ -86,6 +84,6 @@ func readFile(fs *vfs.MemFS, name string) (content []byte, err error) {
 // blockHash returns a pseudo-random number that depends only on its arguments.
 func blockHash(seed uint64, kind string, at int) uint64 {
 	h := fnv.New64a()
-	_, _ = io.WriteString(h, kind) // A hash never fails.
+	_, _ = io.WriteString(h, kind) // Writing to a hash cannot fail.
 	return rand.New(rand.NewPCG(seed^h.Sum64(), uint64(at))).Uint64()
 }

@@ -23,34 +23,34 @@ var (
 	devices = []string{"phone", "laptop"}
 )
 
-// A driver makes random calls of every method. Usually they make sense: a member of a
-// conversation does something in it. Sometimes they do not.
+// driver generates random calls to every method. Most calls are plausible, such as a member acting in
+// their own conversation, but some are deliberately invalid.
 type driver struct {
 	w     *world
-	sent  []*entity.Call // commands with a request id, to be repeated
+	sent  []*entity.Call // recent commands with a request ID, for retries
 	nonce int
 
-	conv             *conversationModel // the conversation that the next call is about, if there is one
-	by               entity.Ref         // who makes the next call
-	planned          []*entity.Call     // the next calls, sometimes with others in between; nil: see pause
-	item             uint64             // the scheduled message that the next call refers to; 0: any
-	encounterPending bool               // phones have met, and the scenario goes on
+	conv             *conversationModel // target of the next call; may be nil
+	by               entity.Ref         // caller of the next call
+	planned          []*entity.Call     // queued scenario calls; a nil element is a pause
+	item             uint64             // scheduled message for the next call; zero means random
+	encounterPending bool               // planEncounter has run, and planWaves should follow
 
 	features []entity.Feature
-	hints    entity.SimHints // of the feature whose method is called next
-	marked   uint64          // the seq of the feature's message that the next call refers to; 0: any seq
+	hints    entity.SimHints // hints for the next call's feature
+	marked   uint64          // target seq for the next call; zero means random
 }
 
 const (
-	// maxSent limits how many calls a driver remembers to repeat.
+	// maxSent limits the calls that are kept for retries.
 	maxSent = 64
-	// maxGroups is the number of groups and channels that a driver creates. It is small, so
-	// that much happens in each.
+	// maxGroups limits the groups and channels that a driver creates, so that each gets plenty of
+	// activity.
 	maxGroups = 4
 )
 
-// next returns a new call, an earlier call, or an earlier call with another body. It returns
-// nil if the gateway would refuse the call, or after a pause.
+// next returns a new call or a retry, possibly with a different body. It returns nil for a pause, or if
+// the gateway would reject the call.
 func (d *driver) next() *entity.Call {
 	if len(d.planned) > 0 && !d.oneIn(4) {
 		c := d.planned[0]
@@ -60,7 +60,7 @@ func (d *driver) next() *entity.Call {
 		return c
 	}
 	for _, scenario := range []struct {
-		once int // in so many calls
+		once int // the scenario starts with probability 1/once
 		plan func()
 	}{
 		{50, d.planLargeGroup}, {80, d.planFriendship}, {80, d.planFollow}, {50, d.planGuardian}, {100, d.planContactImport}, {80, d.planSignIn}, {400, d.planUsername}, {200, d.planDeclineInvitation},
@@ -87,23 +87,23 @@ func (d *driver) next() *entity.Call {
 	caller := d.caller(m.Name == "Groups.Join")
 	d.targetScheduledMessage(m.Name, &caller)
 	d.by = caller.Ref()
-	if m.Name == "Devices.Connect" { // The gateway calls it after it has verified a token.
+	if m.Name == "Devices.Connect" { // The gateway makes this call after verifying a token.
 		req := &pb.ConnectDeviceRequest{Os: d.pick("linux", "ios"), IssuedAt: d.w.core.Now().Unix()}
 		if d.oneIn(4) {
 			req.IssuedAt -= d.w.rng.Int64N(600)
 		}
-		if d.oneIn(2) { // Others may have had the same phone number before.
+		if d.oneIn(2) { // The number may have belonged to another user.
 			req.PhoneNumber = firstNumber + d.w.rng.Uint64N(phoneNumbers)
 		}
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: caller, Req: req}
 	}
 	req := m.New()
 	d.fill(req.ProtoReflect(), 0)
-	if mark, ok := req.(*pb.SetMarkRequest); ok { // The operator calls it.
+	if mark, ok := req.(*pb.SetMarkRequest); ok { // Only the operator can call this method.
 		mark.UserId = caller.User
 		return &entity.Call{Method: m, To: caller.Ref(), Caller: entity.Caller{Tenant: caller.Tenant}, Req: req}
 	}
-	if m.AsTenant != 0 && d.w.check.oracleOff && d.oneIn(4) { // The oracle knows only people.
+	if m.AsTenant != 0 && d.w.check.oracleOff && d.oneIn(4) { // The oracle does not model server keys.
 		caller = entity.KeyCaller(caller.Tenant, "shop", "")
 	}
 	c, err := d.w.reg.NewCall(m, caller, req)
@@ -137,7 +137,7 @@ func (d *driver) retry(old *entity.Call) *entity.Call {
 // because these decide who receives and reads everything else.
 func (d *driver) method() *entity.Method {
 	methods := slices.DeleteFunc(d.w.reg.Methods(), func(m *entity.Method) bool {
-		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.oracleOff // See erase.
+		return (m.Name == "Accounts.Delete" || m.Name == "Accounts.SetIdleDays") && !d.w.check.oracleOff // See runErasures.
 	})
 	if d.oneIn(3) {
 		methods = slices.DeleteFunc(methods, func(m *entity.Method) bool { return m.Feature != "groups" })
@@ -148,7 +148,7 @@ func (d *driver) method() *entity.Method {
 		return d.w.reg.ByName("Messages.Send")
 	case d.oneIn(16): // Scheduled actions need several calls about the same message.
 		return d.w.reg.ByName(d.pick("Timers.Schedule", "Timers.ChangeScheduled", "Timers.CancelScheduled", "Timers.SetAutoDelete"))
-	case d.oneIn(16): // Sides change seldom, unless the same two people are concerned.
+	case d.oneIn(16): // Sides change only if several calls involve the same two users.
 		return d.w.reg.ByName(d.pick("Directs.Open", "Directs.Accept", "Directs.Decline", "Directs.Clear", "Privacy.Block", "Privacy.Unblock"))
 	case d.oneIn(8): // Messages that were sent must also be read, deleted and revoked.
 		return d.w.reg.ByName(d.pick("Receipts.MarkRead", "Receipts.MarkDelivered", "Messages.Delete", "Messages.Revoke"))
@@ -156,8 +156,7 @@ func (d *driver) method() *entity.Method {
 	return m
 }
 
-// atLimit reports whether the method should not be called again: a driver creates few groups
-// and channels, and dissolves few of them.
+// atLimit reports whether to skip a method, so that few conversations are created or dissolved.
 func (d *driver) atLimit(method string) bool {
 	switch method {
 	case "Groups.Create":
@@ -193,8 +192,8 @@ func (d *driver) targetsFor(method string) []*conversationModel {
 	})
 }
 
-// conversations returns the conversations that durably exist, in a stable order. It leaves out most of
-// those without members, because little happens there.
+// conversations returns the durable conversations in a stable order. It usually omits empty conversations,
+// where few calls can succeed.
 func (d *driver) conversations() []*conversationModel {
 	all := slices.Collect(maps.Values(d.w.check.oracle.conversations))
 	slices.SortFunc(all, byRef)
@@ -205,8 +204,8 @@ func byRef(a, b *conversationModel) int {
 	return cmp.Or(cmp.Compare(a.ref.Tenant, b.ref.Tenant), cmp.Compare(a.ref.ID, b.ref.ID))
 }
 
-// caller usually returns a member of the conversation that the call is about. If joins is set,
-// it usually returns somebody who is not a member.
+// caller returns a random caller, usually a member of d.conv. If joins is true, it prefers non-members
+// instead.
 func (d *driver) caller(joins bool) entity.Caller {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
@@ -369,8 +368,8 @@ func (d *driver) useHints(feature string) {
 	}
 }
 
-// targetFeatureMessage usually makes a call refer to an existing message of its feature, if it refers to a
-// message at all. A random message would seldom be one of the feature's.
+// targetFeatureMessage usually points the next call at a message created by the method's own feature, such
+// as a poll. A random seq would rarely hit such a message.
 func (d *driver) targetFeatureMessage(m *entity.Method) {
 	d.useHints(m.Feature)
 	if d.hints.TextEntity == "" || !refersToMessage(m) || d.oneIn(8) {
@@ -387,7 +386,8 @@ func refersToMessage(m *entity.Method) bool {
 	return fields.ByName("seq") != nil || fields.ByName("seqs") != nil
 }
 
-// lastMarked returns the seq of the last message with this mark, or 0 if there is none. Every message has the empty one.
+// lastMarked returns the seq of the last message whose first text entity has type mark, or 0. An empty
+// mark matches any message that has content.
 func (t *conversationModel) lastMarked(mark string) (last uint64) {
 	for seq, said := range t.messages {
 		if marks := said.content.GetText().GetEntities(); mark == "" && said.content != nil || len(marks) > 0 && marks[0].Type == mark {
@@ -416,12 +416,12 @@ func (d *driver) seq() uint64 {
 
 func (d *driver) conversationID() uint64 {
 	if d.conv == nil || d.oneIn(24) {
-		return d.w.rng.Uint64N(4) // There is no such conversation.
+		return d.w.rng.Uint64N(4) // A nonexistent conversation.
 	}
 	return d.conv.ref.ID
 }
 
-// viaConversationID returns a conversation that the caller may share with somebody, or 0, the default.
+// viaConversationID returns a random conversation ID or 0 for a request's via field.
 func (d *driver) viaConversationID() uint64 {
 	if d.oneIn(2) {
 		return 0
@@ -438,8 +438,8 @@ func (d *driver) anyConversationID() uint64 {
 	return all[d.w.rng.IntN(len(all))].ref.ID
 }
 
-// ttlSeconds are times in seconds, for keeping messages and for a status. 0 means for ever. Some of
-// the others end before the simulation does.
+// ttlSeconds is the pool of TTLs for messages and statuses. Zero means no expiry. The short TTLs expire
+// during a run.
 var ttlSeconds = []uint32{0, 0, 0, 1, 12, 20, 60, 600, 7200}
 
 // content returns a message with a new text, or sometimes an empty one.
@@ -464,7 +464,7 @@ func (d *driver) content() *pb.Content {
 
 func (d *driver) pick(from ...string) string { return from[d.w.rng.IntN(len(from))] }
 
-// oneIn returns true once in n times on average.
+// oneIn returns true with probability 1/n.
 func (d *driver) oneIn(n int) bool { return d.w.rng.IntN(n) == 0 }
 
 func protoValue(m proto.Message) protoreflect.Value {

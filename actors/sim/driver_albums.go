@@ -10,20 +10,20 @@ import (
 	"kith/actors/pb"
 )
 
-// maxAlbums bounds the albums that are planned, each of which leads to another upload.
+// maxAlbums limits the planned albums, because each album triggers another upload.
 const maxAlbums = 3
 
-// An album is a created album. The driver plans its uploads and removal requests, which random
-// calls would rarely combine.
+// album tracks an existing album so that the driver can plan uploads and removal requests for it. Random
+// calls would rarely produce that sequence.
 type album struct {
 	in      entity.Ref
 	seq     uint64
 	by      entity.Caller
-	planned bool     // an upload for it
-	fresh   []uint64 // items for which nothing is planned yet
+	planned bool     // an upload has been planned
+	fresh   []uint64 // items with no planned actions yet
 }
 
-// recordAlbumCall learns from a call that has succeeded.
+// recordAlbumCall updates the albums after a successful call.
 func (p *fileModel) recordAlbumCall(call *entity.Call, reply proto.Message) {
 	switch req := call.Req.(type) {
 	case *pb.CreateAlbumRequest:
@@ -37,7 +37,7 @@ func (p *fileModel) recordAlbumCall(call *entity.Call, reply proto.Message) {
 	}
 }
 
-// planAlbumActions plans an upload for each new album, and what people do about each new item.
+// planAlbumActions plans an upload for each new album, and user actions on each new item.
 func (d *driver) planAlbumActions() {
 	for i := range d.w.check.files.albums {
 		a := &d.w.check.files.albums[i]
@@ -68,12 +68,13 @@ func (d *driver) planAlbumActions() {
 	}
 }
 
-// planAddToAlbums plans that the owner of a file tries to add it to each album of their tenant, and sometimes makes another one.
+// planAddToAlbums plans attempts by a file's owner to add the file to every album in the tenant. It also
+// creates albums, up to maxAlbums.
 func (d *driver) planAddToAlbums(u *upload) {
 	for _, t := range d.conversations() {
 		if t.ref.Tenant == u.by.Tenant && t.hasPosts() && t.isMember(u.by.User) && len(d.w.check.files.albums) < maxAlbums {
 			req := &pb.CreateAlbumRequest{ConversationId: t.ref.ID, Title: d.text("title"), Shared: t.posts.tribe}
-			if !t.posts.tribe || t.posts.visibility == pb.Conversation_PUBLIC { // So that strangers can plead, too.
+			if !t.posts.tribe || t.posts.visibility == pb.Conversation_PUBLIC { // Lets non-members request removals.
 				req.Readers = &pb.Readers{Kind: pb.Readers_PUBLIC}
 			}
 			d.planOwn(u.by, req)
@@ -87,7 +88,7 @@ func (d *driver) planAddToAlbums(u *upload) {
 	}
 }
 
-// albumPost returns the content of the post of an album.
+// albumPost returns the expected content of an album's post.
 func albumPost(title string) *pb.Content {
 	title = strings.TrimSpace(title)
 	all := &pb.TextEntity{Type: "album", Length: uint32(len(utf16.Encode([]rune(title))))}

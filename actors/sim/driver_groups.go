@@ -10,10 +10,9 @@ import (
 	"kith/actors/pb"
 )
 
-// planLargeGroup plans a crowd: all users join a group while messages are sent there, perform the
-// actions that features declare for a crowd, and then mostly leave. Random calls seldom come
-// in this order. But only this order makes a conversation large and small again while much is
-// in progress.
+// planLargeGroup plans a scenario in which all users join a group, send messages, run each feature's
+// SimHints.Sequence, and then mostly leave. This makes a conversation large and then small again while
+// work is in flight, which random calls rarely do.
 func (d *driver) planLargeGroup() {
 	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
@@ -25,7 +24,7 @@ func (d *driver) planLargeGroup() {
 	for _, user := range userIDs {
 		if d.conv.roles[user] >= pb.Role_ADMIN {
 			d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
-			guest := d.pick(userIDs...) // They are added or invited, as they choose.
+			guest := d.pick(userIDs...) // The guest's privacy setting decides whether they are added or invited.
 			d.plan(guest, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_INVITE, Audience: pb.Audience(1 + d.w.rng.IntN(2))})
 			d.plan(user, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{guest}})
 		}
@@ -54,7 +53,8 @@ func (d *driver) planLargeGroup() {
 	}
 }
 
-// planDeclineInvitation plans that somebody declines an invitation. Most random guests are added at once.
+// planDeclineInvitation plans an invitation that is declined. Random invitations usually add the user
+// immediately.
 func (d *driver) planDeclineInvitation() {
 	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
@@ -74,7 +74,7 @@ func (d *driver) planDeclineInvitation() {
 	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
 }
 
-// planAdminActions plans what an admin does: they invite the members of another conversation, or change their channel.
+// planAdminActions plans admin calls that change a channel or invite all members of another conversation.
 func (d *driver) planAdminActions() {
 	all, user, signed := d.conversations(), d.pick(userIDs...), d.oneIn(2)
 	for _, t := range all {
@@ -94,7 +94,8 @@ func (d *driver) planAdminActions() {
 	}
 }
 
-// planAuthorActions plans what an author does about their message, which may be a poll. Random calls seldom name both.
+// planAuthorActions plans calls by an author on their own message or poll. Random calls rarely pair a
+// message with its author.
 func (d *driver) planAuthorActions() {
 	for _, methods := range [][]string{{"Receipts.Readers", "Reactions.React", "Reactions.Actors"}, {"Polls.Vote", "Polls.Voters", "Polls.Close"}} {
 		for _, method := range methods {
@@ -103,7 +104,7 @@ func (d *driver) planAuthorActions() {
 			if method == methods[0] {
 				convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return t.lastMarked(d.hints.TextEntity) == 0 })
 				if len(convs) == 0 {
-					if d.choose(d.conversations()) { // For the next time.
+					if d.choose(d.conversations()) { // Create a poll for next time.
 						d.plan(d.caller(false).User, "Polls.Create", &pb.CreatePollRequest{ConversationId: d.conv.ref.ID, Question: "where?", Options: []string{"here", "there"}})
 					}
 					break
@@ -118,7 +119,7 @@ func (d *driver) planAuthorActions() {
 	}
 }
 
-// planFeatureActions plans the actions that features declare for a crowd.
+// planFeatureActions plans the calls in each feature's SimHints.Sequence.
 func (d *driver) planFeatureActions(user string) {
 	for _, f := range d.features {
 		d.useHints(f.Name)
@@ -136,7 +137,7 @@ func (d *driver) planFeatureActions(user string) {
 	}
 }
 
-// plan adds a call of a current or future member to the planned calls.
+// plan queues a call by user in the tenant of d.conv.
 func (d *driver) plan(user, method string, req proto.Message) {
 	d.planFor(d.conv.ref.Tenant, user, method, req)
 }
@@ -148,7 +149,8 @@ func (d *driver) planFor(t entity.Tenant, user, method string, req proto.Message
 	}
 }
 
-// pause plans that everything in progress ends. Otherwise a call usually overtakes one that asks another entity.
+// pause queues a barrier that waits for all pending work. Without it, a call that asks another entity is
+// usually overtaken by the next call.
 func (d *driver) pause() { d.planned = append(d.planned, nil) }
 
 func (d *driver) shuffledUsers() []string {

@@ -7,11 +7,11 @@ import (
 	"kith/actors/pb"
 )
 
-// planGuardian plans calls with which a minor gets a guardian, who then decides and withdraws. Random
-// calls never combine their ages, a valid code and different devices. Both people do nothing
-// else.
+// planGuardian plans a scenario in which a minor invites a guardian, who accepts, grants permissions and
+// may withdraw. Random calls never combine the right ages, a valid code and separate devices. The scenario
+// uses its own users.
 func (d *driver) planGuardian() {
-	tenant, ok := d.w.core.Tenant("west") // Its profile requires guardians.
+	tenant, ok := d.w.core.Tenant("west") // This tenant's profile requires guardians.
 	if !ok {
 		panic("sim: a tenant is missing")
 	}
@@ -37,7 +37,7 @@ func (d *driver) planGuardian() {
 	plan("eli", "watch", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 	plan("fay", "tablet", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(40)})
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
-	if d.oneIn(3) { // An adult poses as a minor to eli, and is found out.
+	if d.oneIn(3) { // An adult poses as a minor, and the tenant corrects their age.
 		plan("max", "phone", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
 		plan("eli", "watch", "Contacts.Save", &pb.SaveContactRequest{UserId: "max", FirstName: "Max"})
 		d.planned = append(d.planned, nil, d.ownCall(entity.KeyCaller(tenant, "shop", ""), &pb.CorrectAgeRequest{UserId: "max", BirthDate: born(45)}))

@@ -7,8 +7,9 @@ import (
 	"kith/actors/pb"
 )
 
-// planPushRegistration plans that a member registers one of a few tokens, which others may have, and the calls with which the gateway
-// then begins to notify them. No provider answers, so reminders follow.
+// planPushRegistration plans a push token registration, followed by the server calls that start a
+// notification. Tokens come from a small pool, so users collide. No push provider responds, which triggers
+// reminders.
 func (d *driver) planPushRegistration() {
 	if !d.choose(d.conversations()) {
 		return
@@ -43,7 +44,7 @@ func (d *driver) planPushRegistration() {
 	d.planRevokeMention()
 }
 
-// planRevokeMention plans that the author of a message with a mention revokes it, in a large conversation.
+// planRevokeMention plans the revocation of a message with a mention in each large conversation.
 func (d *driver) planRevokeMention() {
 	for _, t := range d.conversations() {
 		if seq := t.lastMarked("mention"); t.large && seq != 0 && t.messages[seq].by != "" {

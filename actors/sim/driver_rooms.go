@@ -31,10 +31,11 @@ func (g RoomOccupants) Occupants(room entity.Ref, after uint64, limit int) (page
 	return page, len(all)
 }
 
-// defaultOccupants are in every room of a crash simulation. One person is not, so that they are refused.
+// defaultOccupants puts all users but one in every room. The remaining user exercises the error paths.
 var defaultOccupants = RoomOccupants{{}: userIDs[:len(userIDs)-1]}
 
-// planRoom plans the life of a room. The oracle knows no rooms, for they have no log: so random calls do not find them.
+// planRoom plans a room's whole life cycle. Random calls never target rooms, because rooms have no log and
+// so are unknown to the oracle.
 func (d *driver) planRoom() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {

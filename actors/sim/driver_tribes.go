@@ -10,13 +10,14 @@ import (
 	"kith/actors/pb"
 )
 
-// maxTribes is the number of tribes above which a driver founds no more, so that much happens in each.
+// maxTribes limits the tribes that a driver creates, so that each gets plenty of activity.
 const maxTribes = 2
 
-// lookalikes are names that people would take for each other. The last one has Cyrillic letters.
+// lookalikes are visually confusable names. The last one contains Cyrillic letters.
 var lookalikes = []string{"Paddlers", "PADDLERS", "Paddl ers", "Padd1ers", "\u0420\u0430ddlers"}
 
-// planTribe plans that somebody founds a tribe, which the others join, and sometimes that another one wants its name.
+// planTribe plans the creation of a tribe that other users then join. Sometimes a second tribe competes
+// for the name.
 func (d *driver) planTribe() {
 	if len(d.targetsFor("Tribes.")) >= maxTribes {
 		return
@@ -39,7 +40,8 @@ func (d *driver) planTribe() {
 	d.pause()
 }
 
-// planPosts plans posts for every audience in a tribe or on a page, and the ties that these depend on.
+// planPosts plans posts for various audiences in a tribe or on a page, with the follows and friendships
+// that those audiences need.
 func (d *driver) planPosts() {
 	if !d.choose(d.targetsFor("Posts.")) {
 		return
@@ -83,7 +85,7 @@ func (d *driver) readers(kind int, author string) *pb.Readers {
 	return readers
 }
 
-// planComments plans comments on a post, and then something that changes who may read them.
+// planComments plans comments on a post, followed by a change to who may read them.
 func (d *driver) planComments() {
 	post := d.choosePost()
 	if post == 0 {
@@ -130,7 +132,7 @@ func (d *driver) planComments() {
 	d.probePostWith(post, func(c *entity.Call) { d.planned = append(d.planned, c) })
 }
 
-// planCaseDecisions plans that the owner of a tribe decides its cases.
+// planCaseDecisions plans the owner's decisions on a tribe's open cases.
 func (d *driver) planCaseDecisions() {
 	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.cases) == 0 })) {
 		return
@@ -140,7 +142,8 @@ func (d *driver) planCaseDecisions() {
 	}
 }
 
-// planTribeAdmin plans what the owner of a tribe does, and a ban that crosses a join of one of its groups.
+// planTribeAdmin plans actions by a tribe's owner, including a ban that races with a join to one of the
+// tribe's groups.
 func (d *driver) planTribeAdmin() {
 	if !d.choose(d.targetsFor("Tribes.")) {
 		return
@@ -166,7 +169,7 @@ func (d *driver) planOneOf(user string, reqs ...proto.Message) {
 	d.planOwn(entity.UserCaller(t, user, d.pick(devices...)), reqs[d.w.rng.IntN(len(reqs))])
 }
 
-// choose makes the next calls be about one of some conversations that has members, if there is one.
+// choose sets d.conv to a random non-empty conversation from among. It returns false if there is none.
 func (d *driver) choose(among []*conversationModel) bool {
 	if among = slices.DeleteFunc(among, (*conversationModel).empty); len(among) > 0 {
 		d.conv = among[d.w.rng.IntN(len(among))]
@@ -174,7 +177,8 @@ func (d *driver) choose(among []*conversationModel) bool {
 	return len(among) > 0
 }
 
-// choosePost is choose for a post, mostly of a tribe. It returns its seq, or 0.
+// choosePost picks a random post, usually in a tribe, and sets d.conv to its conversation. It returns the
+// post's seq, or 0.
 func (d *driver) choosePost() uint64 {
 	if !d.choose(slices.DeleteFunc(d.targetsFor(d.pick("Tribes.", "Tribes.", "Posts.")), func(t *conversationModel) bool { return t.lastMarked("") == 0 })) {
 		return 0
@@ -187,7 +191,7 @@ func (t *conversationModel) owner() string {
 	return userIDs[max(0, slices.IndexFunc(userIDs, func(user string) bool { return t.roles[user] == pb.Role_OWNER }))]
 }
 
-// probePost lets everybody try to read a post and its comments, by every method.
+// probePost makes every user try to read a random post or its comments.
 func (d *driver) probePost() {
 	if post := d.choosePost(); post != 0 {
 		d.probePostWith(post, d.w.check.submit)
@@ -197,7 +201,7 @@ func (d *driver) probePost() {
 	}
 }
 
-// probePostWith makes one kind of query for everybody.
+// probePostWith picks a random query about a post and passes it to do once for each user.
 func (d *driver) probePostWith(post uint64, do func(*entity.Call)) {
 	reqs := d.conv.queries(post)
 	req := reqs[d.w.rng.IntN(len(reqs))]
@@ -221,8 +225,8 @@ func (t *conversationModel) queries(post uint64) []proto.Message {
 	}
 }
 
-// compareTribes checks, when everybody has heard everything, that nothing has outlived what it stood under, and
-// that no two tribes look alike. Then everybody tries to read everything.
+// compareTribes runs at quiescence. It checks that no message or membership has outlived its tribe or
+// post, and that no two visible tribes have confusable names. Every user then tries to read every post.
 func (d *driver) compareTribes() {
 	w, named := d.w, map[entity.Tenant]bool{}
 	all := slices.SortedFunc(maps.Values(w.check.oracle.conversations), byRef)
@@ -230,7 +234,7 @@ func (d *driver) compareTribes() {
 		switch above := t.posts.parent; {
 		case t.posts.tribe && t.dissolved == 0 && t.posts.visibility != pb.Conversation_HIDDEN && slices.Contains(lookalikes, t.posts.name):
 			if named[t.ref.Tenant] {
-				w.fail("%s has a name that looks like that of another tribe", t.ref)
+				w.fail("%s has a name that is confusable with another tribe's", t.ref)
 			}
 			named[t.ref.Tenant] = true
 		case (t.posts.tribe && t.dissolved != 0 || t.posts.post != 0 && !above.exists(t.posts.post)) && len(t.messages) > 0:
@@ -286,7 +290,8 @@ func (d *driver) compareOwnTribes(all []*conversationModel, me entity.Caller) {
 	}
 }
 
-// writeCanaryReports makes somebody report others with the canary, and others report the last that they have posted.
+// writeCanaryReports makes a user file reports that contain the canary. If messages is true, other users
+// also report that user's latest post.
 func (d *driver) writeCanaryReports(who entity.Caller, messages bool) {
 	for _, t := range d.targetsFor("Tribes.") {
 		if t.ref.Tenant != who.Tenant {

@@ -9,14 +9,14 @@ import (
 	"kith/actors/policy"
 )
 
-// canary is a text that only one person writes, and by which others have saved them.
-// Nothing may contain it after they were erased.
+// canary is a marker string that appears only in the data of users who will be erased, including other
+// users' contact names for them. No row may contain it after the erasure.
 const canary = "a canary"
 
-// runErasures ends a simulation: people are erased while everybody, also they themselves, goes on writing,
-// and while tells are late, the power fails and clocks jump. The oracle knows people by their ids, so
-// it does not follow this. Only what is left of them counts, also after a backup from any of these
-// moments has been restored.
+// runErasures is the last phase of a run. It erases users while calls continue, including their own, and
+// while tells are delayed, the power fails and clocks jump. It then checks that none of their data
+// remains, even after restoring a backup taken at a random point. The oracle is disabled, because it
+// cannot model reused user IDs.
 func (d *driver) runErasures(steps int) {
 	w := d.w
 	w.check.oracleOff = true
@@ -33,7 +33,7 @@ func (d *driver) runErasures(steps int) {
 		d.writeCanaryFile(who)
 		all, growing = append(all, who), append(growing, d.writeCanaryQuestions(who))
 	}
-	suspended := d.signInCaller(signInUsers[0]) // Their address is barred when they go.
+	suspended := d.signInCaller(signInUsers[0]) // Erasing a suspended user bans their email address.
 	d.submit(suspended, "Users.Suspend", &pb.SuspendUserRequest{UserId: suspended.User, Reason: "spam"})
 	all = append(all, suspended)
 	var copied *backup
@@ -51,13 +51,13 @@ func (d *driver) runErasures(steps int) {
 			d.writeNextChunk(all[n].Tenant, growing[n])
 		}
 		if err := d.step(); err != nil {
-			w.fail("while people are erased: %w", err)
+			w.fail("during erasure: %w", err)
 		}
 	}
 	w.settle()
 	w.now = w.real
 	w.acceptClock()
-	for _, who := range all { // They may have kept the account, or the power cut has lost their call.
+	for _, who := range all { // The deletion may have been canceled or lost in a crash.
 		d.submit(who, "Accounts.Erase", &pb.EraseAccountRequest{})
 	}
 	d.checkErased()
@@ -71,7 +71,7 @@ func (d *driver) runErasures(steps int) {
 	d.checkErased()
 }
 
-// checkErased waits until all erasures have ended, and then searches for what is left.
+// checkErased waits for all erasures to finish and then searches for leftover data.
 func (d *driver) checkErased() {
 	w := d.w
 	for range 3 {
@@ -86,8 +86,8 @@ func (d *driver) checkErased() {
 	}
 }
 
-// writeCanary makes somebody write the canary everywhere. Their messages only matter if they are deleted,
-// and nobody knows who wrote a post that is not signed.
+// writeCanary makes a user write the canary to every kind of personal data. It sends messages only if the
+// policy erases them, and skips channels, whose unsigned posts have no recorded author.
 func (d *driver) writeCanary(who entity.Caller, messages bool) {
 	text := pb.TextContent(canary)
 	name := canary
@@ -119,13 +119,13 @@ func (d *driver) writeCanary(who entity.Caller, messages bool) {
 	d.w.settle()
 }
 
-// submit makes a call for a user, also one that only the server can make.
+// submit makes a call as the given user. Internal methods are allowed.
 func (d *driver) submit(who entity.Caller, method string, req entity.Message) {
 	m, to := d.w.reg.ByName(method), who.Ref()
 	if !m.Internal {
 		c, refused := d.w.reg.NewCall(m, who, req)
 		if refused != nil {
-			return // For instance because they would write to themselves.
+			return // For example, a user cannot message themselves.
 		}
 		to = c.To
 	}
@@ -137,7 +137,7 @@ func (d *driver) submit(who entity.Caller, method string, req entity.Message) {
 func (d *driver) findCanary() {
 	for _, key := range d.w.check.durable.keys {
 		if bytes.Contains(d.w.check.durable.rows[key], []byte(canary)) {
-			d.w.fail("row %x still contains what an erased person wrote: %q", key, d.w.check.durable.rows[key])
+			d.w.fail("row %x still contains an erased user's data: %q", key, d.w.check.durable.rows[key])
 			return
 		}
 	}

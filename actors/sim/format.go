@@ -16,25 +16,24 @@ import (
 	"kith/actors/pb"
 )
 
-// Format prints everything in an Outcome that others receive, in a stable format.
+// Format returns the externally visible parts of an Outcome as stable text.
 func Format(out entity.Outcome) string {
 	var p printer
 	p.outcome(out)
 	return p.String()
 }
 
-// A printer prints outcomes. Its zero value prints numbers as they are; a script gives names
-// to them.
+// printer formats outcomes. The zero value prints raw IDs; scripts register names for them.
 type printer struct {
 	strings.Builder
 	indent        string
 	conversations map[uint64]string // names of conversations, by number
 	users         map[uint64]string
-	tokens        map[string]string // names of tokens, which a client returns unchanged
-	start         time.Time         // times are printed relative to it, if it is set
+	tokens        map[string]string // names of opaque tokens
+	start         time.Time         // if set, times are printed relative to start
 }
 
-// maxPrinted is the most bytes of a string that are printed.
+// maxPrinted is the length in bytes above which strings are truncated.
 const maxPrinted = 60
 
 func (p *printer) line(format string, args ...any) {
@@ -64,7 +63,7 @@ func (p *printer) outcome(out entity.Outcome) {
 	}
 }
 
-// asks prints the queries that a Step needs answers to before it can end.
+// asks prints the queries that a Step is waiting for.
 func (p *printer) asks(questions []*entity.PendingAsk) {
 	for _, q := range questions {
 		to := "outside"
@@ -75,7 +74,7 @@ func (p *printer) asks(questions []*entity.PendingAsk) {
 	}
 }
 
-// tellOutcome prints the outcome of a command that nobody waits for, indented.
+// tellOutcome prints the outcome of a tell or a timer, indented.
 func (p *printer) tellOutcome(out entity.Outcome) {
 	if out.Reply != nil && proto.Size(out.Reply) == 0 {
 		out.Reply = nil
@@ -161,7 +160,7 @@ func (p *printer) by(user string) string {
 	return " by:" + user
 }
 
-// recipients prints the recipients of an event, and those of them for whom it is the last one.
+// recipients formats an event's audience, and names any users whose access ends with the event.
 func (p *printer) recipients(e *entity.Event) string {
 	if e.Audience == nil {
 		return ""

@@ -10,8 +10,8 @@ import (
 	"kith/actors/entity"
 )
 
-// A Model is a very simple storage: a map and its sorted keys. The real storage is compared
-// with it. It keeps values as they are; whoever commits sets the revisions.
+// Model is a minimal in-memory store that serves as the reference for the real one. It stores values
+// unchanged, so the caller must set revisions.
 type Model struct {
 	rows map[string][]byte
 	keys []string // sorted
@@ -116,5 +116,5 @@ func (m *Model) Diff(other entity.Reader) (string, error) {
 	return strings.Join(diff, "; "), err
 }
 
-// maxDiff is the most differences that are described.
+// maxDiff limits the differences that Diff reports.
 const maxDiff = 4

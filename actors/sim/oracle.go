@@ -10,20 +10,23 @@ import (
 	"kith/actors/pb"
 )
 
-// An oracle knows everything that a person could know: who was a member of which conversation
-// when, and what the messages say now. It learns from durable events and durable calls, and
-// about members also from durable rows. It shares no code with the features.
+// oracle is an independent model of what users can observe: each conversation's membership history and
+// current messages. It is built from durable events, calls and member rows, and shares no code with the
+// features.
+//
+// Its observe methods return a function to run once the Step is durable. Check methods that return a
+// string return a failure message, or "" on success.
 type oracle struct {
 	w             *world
 	conversations map[entity.Ref]*conversationModel
 	logs          map[entity.Ref]uint64 // last durable seq of every log
 
 	devices   map[entity.Caller]*device
-	dialogs   map[entity.Ref]map[uint64]int // by user: how often they have joined each conversation; negative: they have left it
+	dialogs   map[entity.Ref]map[uint64]int // join count by user and conversation; negated after leaving
 	resharing map[tenantUser]bool
-	blocked   map[entity.Ref]map[string]bool // by the user who has blocked somebody, and by the id of the other
+	blocked   map[entity.Ref]map[string]bool // by blocker and blocked user ID
 
-	friends map[entity.Ref]map[string]bool // likewise
+	friends map[entity.Ref]map[string]bool // by user and friend ID
 	minors  map[entity.Ref]bool
 
 	adultSince map[entity.Ref]int64 // when a minor became an adult, in Unix milliseconds
@@ -32,10 +35,10 @@ type oracle struct {
 	readableAt int
 
 	encounterActions map[encounterAction]bool
-	hidden           map[entity.Ref]bool // users who have hidden from people nearby, and not shown themselves since
-	unmatched        map[entity.Ref]bool // users who have turned matching by interests off
+	hidden           map[entity.Ref]bool // users currently hidden from people nearby
+	unmatched        map[entity.Ref]bool // users who have paused interest matching
 
-	openUsage []usageRecord // questions whose record is not complete
+	openUsage []usageRecord // assistant questions with no recorded outcome yet
 }
 
 // A conversationModel is the oracle's state of one conversation.
@@ -47,31 +50,31 @@ type conversationModel struct {
 	members       map[string][]interval    // by user id
 	messages      map[uint64]*messageModel // messages, by seq
 	expired       map[uint64]bool          // messages that have expired
-	edits         map[uint64]uint64        // edits: the seq of the message, by the seq of the edit
+	edits         map[uint64]uint64        // maps an edit's seq to its message's seq
 	deleted       map[string]map[uint64]bool
 
 	channel     bool
 	large       bool
-	dissolved   uint64             // the seq of the event; 0: it was not dissolved
+	dissolved   uint64             // seq of the GroupDissolved event, or zero
 	roles       map[string]pb.Role // by user id
 	subscribers map[string]bool    // subscribers to the log, by user id
 	banned      map[string]bool    // users whom an admin has removed, by user id
 
-	since  map[string]uint64 // the end of the log when somebody joined without an event, by user id
-	viewed map[string]uint64 // the last post that somebody has viewed, by user id
+	since  map[string]uint64 // log head when the user joined without an event, by user ID
+	viewed map[string]uint64 // last viewed post, by user ID
 	views  map[uint64]uint32 // by seq
 
-	read         map[string]uint64 // the last message that somebody has read, by user id
-	joinedAt     map[string]uint64 // the end of the log when they joined, by user id
-	numbers      map[string]uint32 // of members
-	deleteCounts map[string]int    // how often they have deleted messages for themselves
+	read         map[string]uint64 // last read message, by user ID
+	joinedAt     map[string]uint64 // log head when the user joined, by user ID
+	numbers      map[string]uint32 // member numbers, by user ID
+	deleteCounts map[string]int    // number of Messages.Delete calls, by user ID
 
 	reactions map[uint64]map[string]reaction // reactions to messages, by seq and user id
 	pins      map[uint64]uint64              // the seq of the event that pinned a message, by the message's seq
 	copies    map[uint64]forwardSource       // the originals of forwarded messages, by the copy's seq
 
 	liveLocations map[uint64]*liveLocation // live locations, by seq
-	questions     map[uint64]*question     // to the assistant, by seq
+	questions     map[uint64]*question     // questions to the assistant, by seq
 
 	rights rightsModel
 	timers timersModel
@@ -86,14 +89,14 @@ type interval struct{ from, through uint64 } // through is 0 for current members
 
 // A messageModel is the oracle's state of one message.
 type messageModel struct {
-	content       *pb.Content // nil: revoked
-	by            string      // user id; empty: the event has no author
+	content       *pb.Content // nil if revoked
+	by            string      // author's user ID; empty if the event has no author
 	at            int64       // Unix milliseconds
 	edited        uint64      // the seq of the last edit
-	mentionable   []string    // the users whom it can mention
-	replyTo       uint64      // the seq of the message that it answers
-	replyToAuthor string      // the author of that, if the answer counts as a mention of them
-	deletedByAll  bool        // everybody has deleted it for themselves
+	mentionable   []string    // users who have not blocked the author
+	replyTo       uint64      // seq of the message being replied to
+	replyToAuthor string      // author of replyTo, if the reply counts as a mention
+	deletedByAll  bool        // every member has deleted the message for themselves
 }
 
 func newOracle(w *world) *oracle {
@@ -134,9 +137,9 @@ func (o *oracle) heads() map[entity.Ref]uint64 {
 	return all
 }
 
-// observeEvent returns a function that learns from an event once it is durable.
+// observeEvent returns a function that records and checks an event once it is durable.
 func (o *oracle) observeEvent(e *entity.Event) func() {
-	body := proto.Clone(e.Body) // The body at the time of the event, because e.Body may change later.
+	body := proto.Clone(e.Body) // Clone the body, because e.Body may change later.
 	return func() {
 		o.logs[e.Ref] = e.Seq
 		if e.Ref.Kind != pb.Kind_CONVERSATION {
@@ -171,7 +174,7 @@ func (o *oracle) checkLiveEdit(t *conversationModel, seq uint64, edited *pb.Mess
 	}
 }
 
-// recordEvent applies an event.
+// recordEvent applies an event to the conversation's model.
 func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.GroupCreated, *pb.TribeFounded:
@@ -204,13 +207,13 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.markRead(e.By, e.Seq)
 		t.recordParticipation(e.By)
 	case *pb.MessageEdited:
-		t.edits[e.Seq], t.messages[b.Seq].edited = b.Seq, e.Seq // The new content was learned from the call.
+		t.edits[e.Seq], t.messages[b.Seq].edited = b.Seq, e.Seq // observeCall has already recorded the new content.
 	case *pb.MessageRevoked:
 		t.messages[b.Seq].content = nil
 	case *pb.MessagesExpired:
 		if kept := t.direct.clearing; kept != nil {
 			for b.From = max(b.From, *kept+1); *kept < b.Through; *kept++ {
-				t.expired[*kept+1] = true // Not only the messages.
+				t.expired[*kept+1] = true // Clearing removes all events, not only messages.
 			}
 			t.direct.clearing = nil
 		}
@@ -234,8 +237,7 @@ func (t *conversationModel) leave(user string, seq uint64) {
 	t.rights.dropGrants(user)
 }
 
-// audience returns the numbers of those who are members at the time of an event or leave with
-// it.
+// audience returns the user numbers of the members at seq, including members who leave with that event.
 func (t *conversationModel) audience(seq uint64) []uint64 {
 	var all []uint64
 	for user, in := range t.members {
@@ -258,7 +260,8 @@ func (t *conversationModel) mayRead(user string, seq uint64) bool {
 	return !t.deleted[user][seq] && t.inReadableRange(user, seq) && !t.withholds(user, seq)
 }
 
-// inReadableRange is like mayRead, but ignores what the user has deleted for themselves, and for whom a post or a comment is.
+// inReadableRange is like mayRead, but ignores the user's own deletions and the audiences of posts and
+// comments.
 func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 	if t.posts.post != 0 {
 		return t.mayReadThread(user) || seq <= t.posts.wrote[user]
@@ -275,7 +278,7 @@ func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 func (o *oracle) lastReadable(t *conversationModel, user string) uint64 {
 	for _, in := range slices.Backward(t.members[user]) {
 		switch {
-		case in.from > o.logs[t.ref] || in.through != 0 && in.through < in.from: // There were no events while they were there.
+		case in.from > o.logs[t.ref] || in.through != 0 && in.through < in.from: // The interval contains no events.
 		case in.through != 0:
 			return in.through
 		default:
@@ -285,8 +288,8 @@ func (o *oracle) lastReadable(t *conversationModel, user string) uint64 {
 	return 0
 }
 
-// observeCall returns a function that learns from a command once it is durable. It learns only what
-// no event of the log contains.
+// observeCall returns a function that records a command once it is durable. It covers only the effects
+// that do not appear in events.
 func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 	switch req := c.Req.(type) {
 	case *pb.ReactRequest:
@@ -353,7 +356,7 @@ func (t *conversationModel) delete(user string, seqs []uint64) {
 		for member := range t.members {
 			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
-		for _, member := range t.direct.people { // One of them may never have been there.
+		for _, member := range t.direct.people { // A participant may never have become a member.
 			gone = gone && (member == assistant || t.deleted[member][seq])
 		}
 		if gone && t.messages[seq].content != nil {
@@ -371,11 +374,11 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 		}
 	}
 	if dev := o.devices[c.Caller]; dev != nil && dev.asked == c && res.Err != nil {
-		o.w.fail("%s of %v was refused for a device: %s", c.Method.Name, c.Req, res.Err.Msg)
+		o.w.fail("%s of %v failed for a syncing device: %s", c.Method.Name, c.Req, res.Err.Msg)
 	}
 	problem := o.checkPosts(c, res)
 	switch reply := res.Reply.(type) {
-	case *pb.ListReportsResponse: // A case keeps what was reported.
+	case *pb.ListReportsResponse: // A case retains reported content even after deletion.
 		if problem == "" {
 			return
 		}
@@ -415,7 +418,7 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 		problem = o.conversation(c.To).checkAdminLog(o.w.core.Now(), reply.Acts...)
 	}
 	if text := o.findDeletedMarker(res.Reply); text != "" && problem == "" && c.Method.Name != "Groups.AdminLog" {
-		problem = fmt.Sprintf("it contains %q, which nobody may read any more", text)
+		problem = fmt.Sprintf("contains deleted text %q", text)
 	}
 	if problem != "" {
 		o.w.fail("%s of %v returned a wrong reply to %s: %s: %v", c.Method.Name, c.Req, c.Caller.User, problem, res.Reply)
@@ -432,7 +435,7 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 	}
 }
 
-// checkReturnedEvent describes the error in an event that was returned to a user, or returns "".
+// checkReturnedEvent validates an event that was returned to a user. It returns a failure message or "".
 func (o *oracle) checkReturnedEvent(t *conversationModel, user string, e *pb.Event) string {
 	switch e.Type {
 	case numberOf(&pb.Hole{}):
@@ -460,7 +463,7 @@ func (o *oracle) checkReturnedEvent(t *conversationModel, user string, e *pb.Eve
 func (o *oracle) checkMessage(t *conversationModel, user string, seq uint64, body *pb.MessageSent) string {
 	switch said := t.messages[seq]; {
 	case said == nil:
-		return fmt.Sprintf("it contains message %d, which nobody sent", seq)
+		return fmt.Sprintf("contains message %d, which was never sent", seq)
 	case !t.mayRead(user, seq):
 		return fmt.Sprintf("it contains message %d, which they may not read", seq)
 	case body.Revoked != (said.content == nil):
@@ -477,7 +480,7 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 	t := o.conversation(ref)
 	last := o.lastReadable(t, user)
 	if t.posts.post != 0 && len(page.Events) > 0 {
-		return "it has comments, which are only for those who ask"
+		return "contains comments, which must only be fetched on demand"
 	}
 	if page.Err != nil {
 		if page.Err.Code == entity.Expired && after+1 < o.floor(ref, user) {
@@ -488,7 +491,7 @@ func (o *oracle) checkReplay(ref entity.Ref, user string, after uint64, page ent
 	at := after
 	for _, e := range page.Events {
 		if text := o.findDeletedMarker(e.Body); text != "" {
-			return fmt.Sprintf("it contains %q, which nobody may read any more", text)
+			return fmt.Sprintf("contains deleted text %q", text)
 		}
 		if hole, ok := e.Body.(*pb.Hole); ok {
 			for seq := at + 1; seq <= e.Seq; seq++ {

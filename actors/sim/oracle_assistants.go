@@ -16,7 +16,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Assistant returns an assistant for a policy, which can be granted everything.
+// Assistant returns a test assistant that supports every grant scope, for use in a policy.
 func Assistant(name string) *pb.AssistantItem {
 	return &pb.AssistantItem{
 		UserId: entity.AssistantPrefix + name, Name: name, Model: "small", Provider: "Models Ltd",
@@ -24,20 +24,21 @@ func Assistant(name string) *pb.AssistantItem {
 	}
 }
 
-// The driver plays the consumer that asks a model, and a worse one than the real one: it repeats pieces, leaves some out, writes
-// late, and begins again. The oracle decides by itself which messages are questions, and what the text of each answer is.
+// The driver acts as an unreliable version of the consumer that calls the language model: it duplicates,
+// drops and delays chunks, and restarts answers. The oracle independently determines which messages are
+// questions and what each answer's text must be.
 
-// assistant is the user id of the one that both tenants have.
+// assistant is the user ID of the assistant in both tenants.
 const assistant = entity.AssistantPrefix + "ask"
 
 // A question is a message to the assistant, with its answer so far.
 type question struct {
 	asker           string
 	attempt         uint32
-	text            string // the pieces of this attempt that were acknowledged
-	answer          uint64 // its seq; 0: there is none
+	text            string // acknowledged chunks of the current attempt
+	answer          uint64 // seq of the answer message, or zero
 	ended           bool
-	plannedAttempts int // how often the driver has planned an attempt
+	plannedAttempts int
 }
 
 // A usageRecord identifies the usage entry of a question that was admitted.
@@ -49,7 +50,7 @@ type usageRecord struct {
 // maxPlannedAttempts is the number of attempts that the driver plans for one question. It is one more than the server allows.
 const maxPlannedAttempts = 4
 
-// planQuestion plans that somebody asks the assistant, directly or in a group.
+// planQuestion plans a question to the assistant, in a direct conversation or a group.
 func (d *driver) planQuestion() {
 	d.conv = nil
 	who := d.caller(false)
@@ -70,7 +71,7 @@ func (d *driver) planQuestion() {
 }
 
 func (w *world) directWithAssistant(who entity.Caller) uint64 {
-	c, _ := w.reg.NewInternalCall(who, &pb.OpenDirectRequest{UserId: assistant}) // Its id is valid.
+	c, _ := w.reg.NewInternalCall(who, &pb.OpenDirectRequest{UserId: assistant}) // The assistant's ID is always valid.
 	return c.To.ID
 }
 
@@ -78,7 +79,8 @@ func userCaller(t entity.Tenant, user string) entity.Caller {
 	return entity.UserCaller(t, user, devices[0])
 }
 
-// planAnswer plans an attempt at an answer that is open, or else completes a record.
+// planAnswer plans an attempt to answer an open question. If there is none, it completes the open usage
+// records.
 func (d *driver) planAnswer() {
 	o := d.w.check.oracle
 	for _, t := range slices.SortedFunc(maps.Values(o.conversations), byRef) {
@@ -100,7 +102,7 @@ func (d *driver) settleCall(a usageRecord, text string) *entity.Call {
 	return d.ownCall(a.asker, &pb.RecordOutcomeRequest{Use: a.use, Outcome: &pb.AssistantUse{Ending: pb.Generated_COMPLETE}, Texts: &pb.UseTexts{Question: text, Answer: text}})
 }
 
-// planAnswerAttempt plans the calls of the consumer, and what people do meanwhile.
+// planAnswerAttempt plans the consumer's calls for one attempt, interleaved with user actions.
 func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 	tenant, id := d.conv.ref.Tenant, d.conv.ref.ID
 	server, asker := entity.Caller{Tenant: tenant}, userCaller(tenant, q.asker)
@@ -110,7 +112,7 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 	next := &pb.WriteAnswerRequest{ConversationId: id, Question: seq, Attempt: q.attempt + 1, Receipt: &pb.AnswerReceipt{Model: "small"}}
 	for left := d.w.rng.IntN(3); left >= 0; left-- {
 		if next.Text = d.newChunk(); d.oneIn(8) {
-			next.Text = strings.Repeat("👍", 3000) + next.Text // More than a message has.
+			next.Text = strings.Repeat("👍", 3000) + next.Text // Exceeds the message size limit.
 		}
 		if left == 0 {
 			d.planDuringAnswer(asker, seq)
@@ -119,7 +121,7 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 		if !d.oneIn(12) {
 			d.planned = append(d.planned, d.ownCall(server, next.CloneVT()))
 		}
-		if d.oneIn(3) { // Once more, or from the attempt before.
+		if d.oneIn(3) { // Send a duplicate chunk, or a stale one from the previous attempt.
 			late := next.CloneVT()
 			late.Attempt -= d.w.rng.Uint32N(2)
 			d.planned = append(d.planned, d.ownCall(server, late))
@@ -131,7 +133,7 @@ func (d *driver) planAnswerAttempt(seq uint64, q *question) {
 	d.planned = append(d.planned, d.ownCall(d.caller(false), &pb.AnswerTextRequest{ConversationId: id, Seq: at, Offset: d.w.rng.Uint32N(2) * 1000}))
 }
 
-// planDuringAnswer plans what somebody does while an answer grows.
+// planDuringAnswer plans a random user action while an answer is streaming.
 func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
 	id, other := d.conv.ref.ID, d.caller(false)
 	calls := []*entity.Call{
@@ -140,7 +142,7 @@ func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
 		d.ownCall(asker, &pb.RevokeRequest{ConversationId: id, Seq: seq}),
 		d.ownCall(asker, &pb.DeleteRequest{ConversationId: id, Seqs: []uint64{seq}}),
 		d.ownCall(asker, &pb.WithdrawConsentRequest{Purpose: "assistants"}),
-		d.ownCall(asker, &pb.RevokeGrantRequest{Id: d.w.check.oracle.logs[asker.Ref()]}), // A grant has the seq of its event.
+		d.ownCall(asker, &pb.RevokeGrantRequest{Id: d.w.check.oracle.logs[asker.Ref()]}), // A grant's ID is the seq of its event.
 		d.ownCall(userCaller(asker.Tenant, d.conv.owner()), &pb.RemoveRequest{ConversationId: id, UserId: d.pick(asker.User, assistant)}),
 		d.ownCall(other, &pb.OpenAnswersRequest{ConversationId: id}),
 		d.ownCall(other, &pb.AnswerTextRequest{ConversationId: id, Seq: seq}),
@@ -151,7 +153,7 @@ func (d *driver) planDuringAnswer(asker entity.Caller, seq uint64) {
 	}
 }
 
-// planModelRead plans that a conversation is read for a model, in the name of two people.
+// planModelRead plans two reads of a conversation for a language model, each on behalf of a random user.
 func (d *driver) planModelRead() {
 	if !d.choose(d.conversations()) {
 		return
@@ -161,7 +163,7 @@ func (d *driver) planModelRead() {
 		d.ownCall(d.caller(d.oneIn(2)), &pb.ReadPassagesRequest{ConversationId: id, Seqs: []uint64{d.seq(), d.seq(), d.seq(), d.conv.lastMarked("")}}))
 }
 
-// newChunk returns a new text, which the oracle finds in any row.
+// newChunk returns unique text that matches markerPattern.
 func (d *driver) newChunk() string {
 	d.nonce++
 	return fmt.Sprintf("word%d\n%s", d.nonce, d.pick("", "👍"))
@@ -174,7 +176,8 @@ func (t *conversationModel) openQuestions() []uint64 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.questions)), func(seq uint64) bool { return t.questions[seq].ended })
 }
 
-// recordAssistantCall learns from a call of the consumer. It runs before the events of that call are known.
+// recordAssistantCall records a call by the answer consumer. It runs before that call's events are
+// recorded.
 func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 	switch req := c.Req.(type) {
 	case *pb.AdmitQuestionRequest:
@@ -200,7 +203,7 @@ func (o *oracle) recordAssistantCall(c *entity.Call, reply proto.Message) {
 	}
 }
 
-// recordAssistantEvent learns from an event which questions there are, and checks how their answers end.
+// recordAssistantEvent records new questions and checks that answers end correctly.
 func (o *oracle) recordAssistantEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	problem := ""
 	switch b := body.(type) {
@@ -212,14 +215,14 @@ func (o *oracle) recordAssistantEvent(t *conversationModel, e *entity.Event, bod
 		}
 	case *pb.AnswerPending:
 		if q := t.questions[b.Question]; q == nil || q.ended {
-			problem = "that is no open question"
+			problem = "the question is not open"
 		}
 	case *pb.AnswerEnded:
 		switch q := t.questions[b.Question]; {
 		case q == nil || q.ended || q.answer != b.Answer:
-			problem = "that is no open question, or it has another answer"
+			problem = "the question is not open, or has a different answer"
 		case b.Answer == 0 && t.needsAnswer(b.Question):
-			problem = "it has no answer, although the question, the asker and the assistant are there"
+			problem = "the question ended without an answer, but still needs one"
 		default:
 			q.ended = true
 		}
@@ -244,14 +247,14 @@ func (t *conversationModel) needsAnswer(seq uint64) bool {
 	return t.exists(seq) && t.isMember(t.questions[seq].asker) && t.mayWrite(assistant, nil)
 }
 
-// recordAnswer learns a message of the assistant. It describes what is wrong with it, or returns "".
+// recordAnswer records and validates a message from the assistant. It returns a failure message or "".
 func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
 	q, shown := t.questions[m.ReplyTo], m.Content.GetText().GetText()
 	switch {
 	case q == nil || q.ended || q.answer != 0:
-		return "it answers nothing, or a question for the second time"
+		return "the answer has no open question"
 	case m.Generated == nil:
-		return "it has no label"
+		return "the answer is not labeled as generated"
 	case !t.needsAnswer(m.ReplyTo):
 		return "the question or the asker has gone, or the assistant may not write"
 	}
@@ -262,19 +265,20 @@ func (t *conversationModel) recordAnswer(seq uint64, m *pb.MessageSent) string {
 		return ""
 	}
 	if m.Generated.Notice || !strings.HasPrefix(q.text, shown) || m.Generated.More != (shown != q.text) {
-		return fmt.Sprintf("the pieces of its last attempt are %.200q", q.text)
+		return fmt.Sprintf("the text does not match the last attempt's chunks %.200q", q.text)
 	}
 	return ""
 }
 
-// checkAssistantReply describes the error in the reply to a query about answers, or of what a model is shown, or returns "".
+// checkAssistantReply validates a reply that contains answers or passages for a language model. It returns
+// a failure message or "".
 func (t *conversationModel) checkAssistantReply(c *entity.Call, reply proto.Message) string {
 	switch reply := reply.(type) {
 	case *pb.OpenAnswersResponse:
 		if !slices.EqualFunc(reply.Answers, t.openQuestions(), func(a *pb.OpenAnswerItem, seq uint64) bool {
 			return a.Question == seq && a.Attempt == t.questions[seq].attempt && a.Length == utf16Len(t.questions[seq].text)
 		}) {
-			return fmt.Sprintf("the open questions are %v, or an answer has come to another point", t.openQuestions())
+			return fmt.Sprintf("wrong open questions or answer progress; want questions %v", t.openQuestions())
 		}
 	case *pb.AnswerTextResponse:
 		return t.checkAnswerText(c.Caller.User, c.Req.(*pb.AnswerTextRequest), reply)
@@ -304,31 +308,32 @@ func (t *conversationModel) checkAnswerText(user string, req *pb.AnswerTextReque
 		}
 		rest := string(utf16.Decode(whole[min(int(reply.Offset), len(whole)):]))
 		if reply.Offset > req.Offset || !strings.HasPrefix(rest, reply.Text) || reply.More != (rest != reply.Text) {
-			return fmt.Sprintf("the text from there on is %.200q", rest)
+			return fmt.Sprintf("wrong text at this offset; want %.200q", rest)
 		}
 		return ""
 	}
-	return "it is no answer that they may read"
+	return "not an answer that the user may read"
 }
 
 func (t *conversationModel) checkPassage(user string, p *pb.Passage) string {
-	visits := !t.isMember(user) && t.mayReadPost(user, p.Seq) // A stranger reads a public post.
+	visits := !t.isMember(user) && t.mayReadPost(user, p.Seq) // A non-member reading a public post.
 	if !visits && (!t.exists(p.Seq) || !t.mayRead(user, p.Seq) || t.visibleContent(user, p.Seq) == nil) {
-		return "they may not read it"
+		return "the user may not read the message"
 	}
-	raw, _ := proto.Marshal(t.messages[p.Seq].content) // It was marshalled before.
+	raw, _ := proto.Marshal(t.messages[p.Seq].content) // The content has already been marshaled once.
 	switch by := t.messages[p.Seq].by; {
 	case !bytes.Contains(raw, []byte(markerPattern.FindString(p.Text))):
-		return "it has another text"
+		return "the text does not match"
 	case t.protectedFor(user) || t.timers.expiries[p.Seq].ttl != 0:
-		return "it is protected, or deletes itself"
+		return "the message is protected or has a TTL"
 	case t.oracle.blocked[entity.User(t.ref.Tenant, by)][user]:
-		return "its author has blocked them"
+		return "the author has blocked the user"
 	}
 	return ""
 }
 
-// awaitAnswers checks that each answer ends without the consumer. That takes half an hour, or twice as long after a wrong clock.
+// awaitAnswers checks that every open answer times out without the consumer. The timeout is 30 minutes, or
+// up to twice that after a clock error.
 func (d *driver) awaitAnswers() {
 	for _, t := range slices.SortedFunc(maps.Values(d.w.check.oracle.conversations), byRef) {
 		for waits := 0; len(t.openQuestions()) > 0 && d.w.failure == nil; waits++ {
@@ -341,8 +346,9 @@ func (d *driver) awaitAnswers() {
 	}
 }
 
-// writeCanaryQuestions makes somebody ask the canary twice, and get it as the answer. It returns the next piece of the second one.
-// Their conversation must go with them, also where the messages of erased people stay.
+// writeCanaryQuestions makes a user ask two questions whose text and answers contain the canary. It leaves
+// the second answer unfinished and returns its next chunk. The conversation must be erased with the user,
+// even if the policy keeps erased users' messages.
 func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRequest) {
 	id, server := d.w.directWithAssistant(who), entity.Caller{Tenant: who.Tenant}
 	do := func(c *entity.Call) {
@@ -354,7 +360,7 @@ func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRe
 	do(d.ownCall(who, &pb.GiveConsentRequest{Purpose: "improve_assistants", Version: 1}))
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
 		do(d.ownCall(who, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(canary)}))
-		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // AnswerPending follows it.
+		seq := d.w.check.oracle.logs[entity.Conversation(who.Tenant, id)] - 1 // The last event is AnswerPending.
 		do(d.ownCall(server, &pb.BeginAnswerRequest{ConversationId: id, Question: seq}))
 		use := uint64(d.w.core.Now().UnixMilli())
 		do(d.ownCall(who, &pb.AdmitQuestionRequest{Assistant: assistant, ConversationId: id, Question: seq}))
@@ -368,7 +374,7 @@ func (d *driver) writeCanaryQuestions(who entity.Caller) (next *pb.WriteAnswerRe
 	return next
 }
 
-// writeNextChunk writes a piece, and makes the request that of the next one.
+// writeNextChunk submits a chunk and advances next to the following chunk.
 func (d *driver) writeNextChunk(t entity.Tenant, next *pb.WriteAnswerRequest) {
 	d.w.check.submit(d.ownCall(entity.Caller{Tenant: t}, next.CloneVT()))
 	next.Offset, next.Text = next.Offset+utf16Len(next.Text), canary

@@ -11,21 +11,21 @@ import (
 	"kith/actors/policy"
 )
 
-// The sides of a direct conversation change without an event, because the other person must not
-// notice it. So the oracle learns from the calls and tells that change them, and decides by itself
-// who receives and reads what is sent afterwards.
+// A side of a direct conversation changes without an event, so that the other user cannot notice. The
+// oracle therefore tracks the calls and tells that change sides, and independently determines who may
+// receive and read later messages.
 
 // A directModel is the oracle's state of both sides of a direct conversation, which may not exist
 // yet.
 type directModel struct {
-	people   []string              // empty: there is no conversation yet
-	waits    string                // the one who has not accepted the other yet, or ""
-	silent   string                // the one who has not taken part yet, or ""
+	people   []string              // empty until the conversation exists
+	waits    string                // the user who has not accepted the request yet, or ""
+	silent   string                // the user who has not participated yet, or ""
 	blocks   map[string]blockState // the last block or unblock, by user id
 	declined map[string]bool
-	hidden   map[string]bool // whose dialog was removed
-	closed   bool            // a side was closed at some time
-	clearing *uint64         // the last event that somebody with a closed side keeps, while the messages are deleted
+	hidden   map[string]bool // users whose dialog was removed
+	closed   bool            // a side has been closed at least once
+	clearing *uint64         // during a clear, the last seq retained for a closed side
 }
 
 // A blockState is a user's latest block or unblock in a direct conversation.
@@ -39,7 +39,7 @@ func newDirectModel() directModel {
 	return directModel{blocks: map[string]blockState{}, declined: map[string]bool{}, hidden: map[string]bool{}}
 }
 
-// other returns the other person, or "" if this is no direct conversation.
+// other returns the other participant, or "" if this is not a direct conversation.
 func (p *directModel) other(user string) string {
 	if i := slices.Index(p.people, user); i >= 0 {
 		return p.people[1-i]
@@ -47,8 +47,8 @@ func (p *directModel) other(user string) string {
 	return ""
 }
 
-// observeSides returns a function that learns from a Step how the sides have changed. It runs before
-// those for the events.
+// observeSides returns a function that records a Step's changes to the sides. It must run before the
+// Step's events are recorded.
 func (o *oracle) observeSides(ref entity.Ref, j *host.Job, env entity.Env, out *entity.Outcome) func() {
 	c := successfulCall(ref, j, out)
 	if c == nil {
@@ -87,7 +87,7 @@ func (o *oracle) observeSides(ref entity.Ref, j *host.Job, env entity.Env, out *
 	return func() {}
 }
 
-// successfulCall returns the call or tell that a conversation has just run with success, or nil.
+// successfulCall returns the call or tell that a conversation has just run successfully, or nil.
 func successfulCall(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Call {
 	c := j.Call()
 	if c == nil && j.IsTell() && !out.Duplicate {
@@ -99,8 +99,8 @@ func successfulCall(ref entity.Ref, j *host.Job, out *entity.Outcome) *entity.Ca
 	return c
 }
 
-// recordDirectOpen applies Directs.Open. said is the other person's answer, which a later block or unblock
-// overrules.
+// recordDirectOpen applies Directs.Open. said is the result of the other user's access check, which a
+// later block or unblock overrides.
 func (o *oracle) recordDirectOpen(t *conversationModel, me, other string, said *pb.CheckDirectAccessResponse) {
 	side := said.Side
 	if endpoint := t.direct.blocks[other]; endpoint.seq > said.Seq {
@@ -128,7 +128,8 @@ func (o *oracle) recordDirectOpen(t *conversationModel, me, other string, said *
 	}
 }
 
-// openSide opens a side, or asks, if the person has not declined.
+// openSide opens a user's side, possibly as a pending request. It ignores a request that the user has
+// already declined.
 func (o *oracle) openSide(t *conversationModel, user string, side pb.Side) {
 	if side == pb.Side_CLOSED || side == pb.Side_ASKED && t.direct.declined[user] {
 		return
@@ -146,14 +147,15 @@ func (o *oracle) openSide(t *conversationModel, user string, side pb.Side) {
 	}
 }
 
-// recordParticipation applies what somebody does whom the other person may notice from then on.
+// recordParticipation records an action that reveals the user to the other participant and implicitly
+// accepts a request.
 func (t *conversationModel) recordParticipation(user string) {
 	if t.acceptRequest(user); t.isMember(user) && t.direct.silent == user {
 		t.direct.silent = ""
 	}
 }
 
-// acceptRequest ends a request to somebody who is there.
+// acceptRequest accepts a pending request if the user's side is open.
 func (t *conversationModel) acceptRequest(user string) {
 	if t.isMember(user) && t.direct.other(user) != "" {
 		t.direct.declined[user] = false
@@ -163,17 +165,17 @@ func (t *conversationModel) acceptRequest(user string) {
 	}
 }
 
-// closeSide closes a side. What was sent until now stays readable.
+// closeSide closes a user's side. Earlier messages remain readable.
 func (o *oracle) closeSide(t *conversationModel, user string) {
 	t.direct.closed = true
 	all := t.members[user]
 	last := &all[len(all)-1]
 	switch last.through = o.logs[t.ref]; {
 	case last.from <= last.through:
-	case len(all) == 1: // Nothing was ever sent to them.
+	case len(all) == 1: // The user never received anything.
 		delete(t.members, user)
 	default:
-		last.from, last.through = 2, 1 // Nothing was sent since the side has opened.
+		last.from, last.through = 2, 1 // Nothing was sent since the side opened, so the interval is empty.
 	}
 }
 
@@ -197,7 +199,7 @@ func (o *oracle) recordBlock(t *conversationModel, user string, req *pb.SetDirec
 func (o *oracle) recordDecline(t *conversationModel, user string) {
 	if t.isMember(user) {
 		if t.direct.waits != user {
-			o.w.fail("%s: %s has declined a conversation that is no request", t.ref, user)
+			o.w.fail("%s: %s declined a conversation that is not a request", t.ref, user)
 		}
 		t.direct.declined[user] = true
 		o.closeSide(t, user)
@@ -207,7 +209,7 @@ func (o *oracle) recordDecline(t *conversationModel, user string) {
 	t.direct.hidden[user] = true
 }
 
-// discardHistory leaves somebody only the first event, if they could read that.
+// discardHistory removes a user's access to everything except the first event.
 func (t *conversationModel) discardHistory(user string) {
 	if !t.inReadableRange(user, 1) {
 		delete(t.members, user)
@@ -220,7 +222,8 @@ func (t *conversationModel) discardHistory(user string) {
 	all[0] = interval{from: 1, through: 1}
 }
 
-// recordClear removes everything so far from those who are there. Others keep what they could read.
+// recordClear clears the history for users with an open side. A user with a closed side keeps their
+// history.
 func (o *oracle) recordClear(t *conversationModel) {
 	kept := uint64(0)
 	for user, all := range t.members {
@@ -262,21 +265,21 @@ func (o *oracle) observeSignals(ref entity.Ref, j *host.Job, out *entity.Outcome
 	}
 }
 
-// checkPeer describes what a state shows of the other person although the user may not see it, or
-// returns "".
+// checkPeer returns a failure message if a dialog state leaks the other user's read position, or ""
+// otherwise.
 func (t *conversationModel) checkPeer(user string, s *pb.DialogState) string {
 	if other := t.direct.other(user); other != "" && t.direct.waits == other && s.PeerRead+s.PeerDelivered > 0 {
-		return fmt.Sprintf("it shows how far %s has read, who has not accepted yet", other)
+		return fmt.Sprintf("leaks the read position of %s, who has not accepted the request", other)
 	}
 	if private := t.privacy.discreet; len(private) > 0 && (private[user] || private[t.direct.other(user)]) && s.PeerRead+s.PeerDelivered > 0 {
-		return fmt.Sprintf("it shows how far %s has read, and one of them is discreet", t.direct.other(user))
+		return fmt.Sprintf("leaks the read position of %s despite the discreet setting", t.direct.other(user))
 	}
 	return ""
 }
 
-// sideOf returns the side that a user's dialog must have in the end, and whether there is one.
+// sideOf returns the expected final side of a user's dialog, and whether the dialog should exist.
 func (t *conversationModel) sideOf(user string) (side pb.Side, listed bool) {
-	_, came := t.joinedAt[user] // Also if nothing was sent while they were there, so that they can read nothing.
+	_, came := t.joinedAt[user] // True even if the user has no readable events.
 	switch {
 	case !came && len(t.members[user]) == 0 || t.direct.hidden[user]:
 		return side, false
@@ -289,7 +292,8 @@ func (t *conversationModel) sideOf(user string) (side pb.Side, listed bool) {
 	}
 }
 
-// emptyRequest reports whether somebody is asked by a person who has not written to them. No list has that dialog.
+// emptyRequest reports whether the user has a pending request with no messages. Such a dialog appears in
+// no list.
 func (t *conversationModel) emptyRequest(user string) bool {
 	for seq := range t.messages {
 		if t.inReadableRange(user, seq) { // Deleting the message for oneself does not decline the request.
@@ -300,7 +304,7 @@ func (t *conversationModel) emptyRequest(user string) bool {
 	return side == pb.Side_ASKED
 }
 
-// checkBlocks compares the sides with whom people have blocked, when nothing is pending any more.
+// checkBlocks checks at quiescence that all sides are consistent with the users' block lists.
 func (o *oracle) checkBlocks() string {
 	for ref, t := range o.conversations {
 		for _, user := range t.direct.people {
@@ -310,7 +314,7 @@ func (o *oracle) checkBlocks() string {
 				return fmt.Sprintf("%s: %s still receives what %s writes, whom they have blocked", ref, user, other)
 			}
 			if blocked != t.direct.blocks[user].blocked {
-				return fmt.Sprintf("%s: it was never told whom %s has blocked", ref, user)
+				return fmt.Sprintf("%s: the block state of %s was never updated", ref, user)
 			}
 		}
 	}
@@ -322,11 +326,11 @@ func dialogListRequests() []*pb.ListDialogsRequest {
 	return []*pb.ListDialogsRequest{{}, {Archived: true}, {Hidden: true}, {Requests: true}}
 }
 
-// checkSides describes a dialog in the wrong list, or returns "".
+// checkSides returns a failure message if a dialog is in the wrong list, or "" otherwise.
 func checkSides(req *pb.ListDialogsRequest, items []*pb.DialogItem) string {
 	for _, item := range items {
 		if req.Requests != (item.Side == pb.Side_ASKED) {
-			return cmp.Or(item.Peer, "somebody") + " is among the requests, or not, although their side says otherwise"
+			return cmp.Or(item.Peer, "somebody") + " is in the wrong dialog list for their side"
 		}
 	}
 	return ""

@@ -8,26 +8,27 @@ import (
 	"kith/actors/pb"
 )
 
-// checkHomeFeed checks that a feed has only posts that its reader may read, each once, and the latest first.
+// checkHomeFeed checks that a feed contains only posts that the caller may read, without duplicates and
+// newest first.
 func (o *oracle) checkHomeFeed(c *entity.Call, posts []*pb.PostItem) string {
 	for i, post := range posts {
 		if problem := o.conversation(entity.Conversation(c.To.Tenant, post.ConversationId)).checkPost(c.Caller.User, post); problem != "" {
 			return problem
 		}
 		if slices.ContainsFunc(posts[:i], func(p *pb.PostItem) bool { return p.ConversationId == post.ConversationId && p.Seq <= post.Seq }) {
-			return fmt.Sprintf("post %d comes twice, or after an earlier one of its place", post.Seq)
+			return fmt.Sprintf("post %d is duplicated or out of order", post.Seq)
 		}
 	}
 	return ""
 }
 
-// checkDiscovery checks that nothing is found that is hidden from the caller.
+// checkDiscovery checks that discovery results contain nothing that is hidden from the caller.
 func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string {
 	tenant, user := c.To.Tenant, c.Caller.User
 	for _, found := range all {
 		if owner := found.Person.GetUserId(); owner != "" {
 			if !o.mayReach(tenant, owner, user, true) {
-				return "it has the page of a minor, or across a block"
+				return "contains the page of a minor, or of a blocked or blocking user"
 			}
 			continue
 		}
@@ -43,7 +44,8 @@ func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string 
 	return ""
 }
 
-// planDiscovery plans that somebody lists their page, and gets recommendations. Random calls seldom come after a consent.
+// planDiscovery plans a scenario in which a user lists their page and requests recommendations. Random
+// calls rarely give the required consent first.
 func (d *driver) planDiscovery() {
 	who := d.signInCaller(d.pick(userIDs...))
 	for _, req := range []entity.Message{
@@ -56,7 +58,7 @@ func (d *driver) planDiscovery() {
 	}
 }
 
-// readFeedAndDiscovery lets somebody read their feed, and look at all that can be found.
+// readFeedAndDiscovery queries and checks a user's feed and discovery results.
 func (d *driver) readFeedAndDiscovery(me entity.Caller) {
 	for _, req := range []entity.Message{&pb.ListFeedRequest{}, &pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}} {
 		c := d.ownCall(me, req)

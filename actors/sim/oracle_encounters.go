@@ -18,7 +18,7 @@ type encounterAction struct {
 
 func (d *driver) currentDayPart() uint32 { return uint32(d.w.core.Now().Unix() / (6 * 60 * 60)) }
 
-// planEncounter plans that phones report a meeting. Sometimes only one does, or three do.
+// planEncounter plans reports of the same token, usually by two phones but sometimes by one or three.
 func (d *driver) planEncounter() {
 	part := d.currentDayPart() - d.w.rng.Uint32N(3)
 	word := fmt.Appendf(nil, "%016x", d.w.rng.Uint64())
@@ -33,7 +33,8 @@ func (d *driver) planEncounter() {
 	}
 }
 
-// planWaves waits until people have heard whom they have met, and plans that some wave or change their minds.
+// planWaves advances time until encounters are visible. It then plans waves, followed by a consent
+// withdrawal or a deleted encounter.
 func (d *driver) planWaves() {
 	if !d.encounterPending {
 		return
@@ -68,7 +69,8 @@ func (o *oracle) recordEncounterCall(c *entity.Call) {
 	}
 }
 
-// checkEncounters checks that nobody is shown who has not said a word of the caller, and no wave that was not answered.
+// checkEncounters checks that every listed user shares a token with the caller, and that a wave is shown
+// as mutual only if both users waved.
 func (o *oracle) checkEncounters(c *entity.Call, reply *pb.ListEncountersResponse) string {
 	for _, p := range reply.People {
 		other, met := entity.User(c.To.Tenant, p.UserId), false
@@ -77,16 +79,16 @@ func (o *oracle) checkEncounters(c *entity.Call, reply *pb.ListEncountersRespons
 		}
 		switch {
 		case !met:
-			return p.UserId + " has said none of their words"
+			return p.UserId + " shares no token with the caller"
 		case p.Both && !(o.encounterActions[encounterAction{by: c.To, wave: p.UserId}] && o.encounterActions[encounterAction{by: other, wave: c.Caller.User}]):
-			return "only one has waved"
+			return "a one-sided wave is shown as mutual"
 		}
 	}
 	return ""
 }
 
-// compareEncounters checks at the end that both people have each encounter. Their waves can differ: one that
-// arrives while its receiver has no encounter is lost.
+// compareEncounters checks at the end of a run that encounters are symmetric. Waves may differ, because a
+// wave is dropped if its recipient does not have the encounter.
 func (d *driver) compareEncounters() {
 	for _, user := range userIDs {
 		who := d.signInCaller(user)
@@ -96,13 +98,13 @@ func (d *driver) compareEncounters() {
 				both = both || q.UserId == user
 			}
 			if !both {
-				d.w.fail("%s has met %v, who does not agree", user, p)
+				d.w.fail("the encounter of %s with %v is one-sided", user, p)
 			}
 		}
 	}
 }
 
-// planAccessories plans that somebody pairs an accessory, and renames those that they have.
+// planAccessories plans calls that rename a user's accessories and pair a new one.
 func (d *driver) planAccessories() {
 	who := d.signInCaller(d.pick(userIDs...))
 	reply, _ := d.w.reg.Query(d.w.check.durable, d.ownCall(who, &pb.ListAccessoriesRequest{}), d.w.check.queryEnv(who.Ref())).Reply.(*pb.ListAccessoriesResponse)

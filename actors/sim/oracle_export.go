@@ -14,7 +14,8 @@ import (
 	"kith/internal/export"
 )
 
-// checkExport makes the copy of somebody's data, and compares its messages with what they may read.
+// checkExport exports a user's data and checks that it contains exactly the messages that the user may
+// read.
 func (d *driver) checkExport(who entity.Caller) {
 	w := d.w
 	var out bytes.Buffer
@@ -30,40 +31,40 @@ func (d *driver) checkExport(who entity.Caller) {
 		return nil
 	}}.Write(&out)
 	if refused := (*entity.Error)(nil); errors.As(err, &refused) && refused.Code == entity.NotFound {
-		return // They have never been here.
+		return // The user does not exist.
 	}
 	if err != nil {
-		w.fail("the copy for %s: %w", who.User, err)
+		w.fail("export for %s: %w", who.User, err)
 		return
 	}
 	got, err := messagesIn(out.Bytes())
 	if err != nil {
-		w.fail("the copy for %s: %w", who.User, err)
+		w.fail("export for %s: %w", who.User, err)
 		return
 	}
 	if w.check.oracleOff {
 		return
 	}
 	for ref, t := range w.check.oracle.conversations {
-		if ref.Tenant != who.Tenant || got[ref.ID] == nil && w.core.PendingTells() > 0 { // They may not have been told yet that they are there.
+		if ref.Tenant != who.Tenant || got[ref.ID] == nil && w.core.PendingTells() > 0 { // The tell that adds the dialog may still be pending.
 			continue
 		}
 		if want := t.readableBy(who.User); !slices.Equal(got[ref.ID], want) {
-			w.fail("the copy for %s has other messages of %s than they may read:\n%q\nwant\n%q", who.User, ref, got[ref.ID], want)
+			w.fail("the export for %s has the wrong messages in %s:\n%q\nwant\n%q", who.User, ref, got[ref.ID], want)
 		}
 		delete(got, ref.ID)
 	}
 	for id, messages := range got {
 		if len(messages) > 0 {
-			w.fail("the copy for %s has the conversation %d, in which they never were", who.User, id)
+			w.fail("the export for %s contains conversation %d, which the user never joined", who.User, id)
 		}
 	}
 }
 
-// readableBy returns the messages that the copy for a user must have, as messagesIn does. Of a protected
-// conversation, it has only the words of the user.
+// readableBy returns the messages expected in a user's export, in the format of messagesIn. In a protected
+// conversation, only the user's own text is included.
 func (t *conversationModel) readableBy(user string) (all []string) {
-	if t.posts.post != 0 && t.numbers[user] == 0 { // They have neither written nor liked a comment here.
+	if t.posts.post != 0 && t.numbers[user] == 0 { // The user has not written or liked a comment in this thread.
 		return nil
 	}
 	for _, seq := range slices.Sorted(maps.Keys(t.messages)) {
@@ -78,8 +79,8 @@ func (t *conversationModel) readableBy(user string) (all []string) {
 	return all
 }
 
-// messagesIn returns the messages in a copy in their order, by conversation: the seq of each, whether it
-// was revoked, and its text.
+// messagesIn parses an export and returns each conversation's messages in order, formatted as "seq revoked
+// text".
 func messagesIn(file []byte) (map[uint64][]string, error) {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {

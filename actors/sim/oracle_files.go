@@ -14,16 +14,16 @@ import (
 	"kith/actors/pb"
 )
 
-// unusedFileTTL is the time after which files that nobody has sent or opened are deleted.
+// unusedFileTTL is how long unsent uploads and unopened view-once files are kept.
 const unusedFileTTL = time.Hour
 
-// An upload is a file that somebody has begun.
+// upload tracks a file created by Files.Begin.
 type upload struct {
 	by       entity.Caller
 	ref      string
-	viewOnce bool // it is sent only as a view-once image
-	planned  bool // the rest of its upload
-	unsent   bool // it is complete, and nothing is planned for it yet
+	viewOnce bool // sent only as a view-once image
+	planned  bool // the remaining upload calls are planned
+	unsent   bool // complete, but no send is planned yet
 	deleted  bool // by its owner or the scanner
 }
 
@@ -32,13 +32,14 @@ type fileModel struct {
 	uploads  []*upload
 	unopened []*entity.Event // new view-once images
 	albums   []album
-	objects  map[string]bool // false: it was discarded
-	// These people have lost a file to a message that was counted later than a server would ever be: in
-	// the simulation, hours can pass before a tell arrives.
+	objects  map[string]bool // false once discarded
+	// overtaken holds the users whose file expired before the tell that references it arrived. This is
+	// tolerated because the simulation can delay a tell by hours, far longer than a real server would.
 	overtaken map[entity.Ref]bool
 }
 
-// observeStep returns what an outcome means for the model when it is durable. Its writes are not in rows yet.
+// observeStep returns a function that updates the model once the Step is durable. rows must not include
+// the Step's writes yet.
 func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	late := false
 	if j.IsTell() {
@@ -101,7 +102,7 @@ func hasFile(rows *Model, owner entity.Ref, id uint64) bool {
 	})
 }
 
-// planUpload plans that a member of a conversation begins an upload.
+// planUpload plans the start of an upload by a member of a random conversation.
 func (d *driver) planUpload() {
 	if all := d.conversations(); len(all) > 0 {
 		d.conv = all[d.w.rng.IntN(len(all))]
@@ -110,8 +111,8 @@ func (d *driver) planUpload() {
 	}
 }
 
-// planUploadSteps plans what follows as soon as it can, before hours have passed: the gateway completes an upload and
-// its owner sends it, and others open it if it opens once.
+// planUploadSteps plans the next step for each upload: finishing it, sending it, or opening it if it is
+// view-once. It runs at every opportunity, so that files do not expire first.
 func (d *driver) planUploadSteps() {
 	p := &d.w.check.files
 	for _, e := range p.unopened {
@@ -136,7 +137,7 @@ func (d *driver) planUploadSteps() {
 	}
 }
 
-// planOpenViewOnce plans that everybody in the conversation opens an image.
+// planOpenViewOnce plans calls in which every member opens a view-once image.
 func (d *driver) planOpenViewOnce(seq uint64) {
 	ref := d.conv.ref
 	for _, user := range userIDs {
@@ -184,12 +185,12 @@ func finishRequest(ref, content string) *pb.FinishFileRequest {
 	return &pb.FinishFileRequest{Ref: ref, Hash: []byte(content), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Mime: "image/png", Bytes: 9}}
 }
 
-// imageContent returns a content with the file, as the server completes it.
+// imageContent returns image content for the file, including the metadata that the server fills in.
 func (u *upload) imageContent(caption string) *pb.Content {
 	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: u.ref, Mime: "image/png", Bytes: 9}, Caption: caption, Once: u.viewOnce}}}
 }
 
-// latestUpload returns one of the last files of the next caller, sometimes that of somebody else, or nil.
+// latestUpload returns a recent upload, usually by the next caller, or nil.
 func (d *driver) latestUpload() *upload {
 	for _, u := range slices.Backward(d.w.check.files.uploads) {
 		if u.by.Ref() == d.by && !d.oneIn(3) || d.oneIn(32) {
@@ -199,8 +200,8 @@ func (d *driver) latestUpload() *upload {
 	return nil
 }
 
-// compareFiles checks, when all waiting is over, that exactly those files exist that a message, a scheduled one
-// or a profile names, and exactly those objects that these files need.
+// compareFiles waits for unused files to expire. It then checks that exactly the referenced files, and the
+// objects that they need, still exist.
 func (d *driver) compareFiles() {
 	w, p := d.w, &d.w.check.files
 	for _, wait := range []time.Duration{unusedFileTTL, time.Minute, time.Minute, time.Minute} {
@@ -218,11 +219,11 @@ func (d *driver) compareFiles() {
 		found, _ := query(&pb.LocateFileRequest{File: &pb.FilePlace{Ref: u.ref}}).Reply.(*pb.LocateFileResponse)
 		switch {
 		case exists && !carried:
-			w.fail("the file %s of %s is kept, although nothing carries it", u.ref, u.by.User)
+			w.fail("file %s of %s is unreferenced but still exists", u.ref, u.by.User)
 		case found != nil && !p.objects[found.Object]:
 			w.fail("the object of the file %s of %s was discarded", u.ref, u.by.User)
 		case found == nil && carried && !u.deleted && !p.overtaken[u.by.Ref()] && !w.check.oracleOff:
-			w.fail("the file %s of %s is gone, although something carries it", u.ref, u.by.User)
+			w.fail("file %s of %s is referenced but was deleted", u.ref, u.by.User)
 		}
 		needed[found.GetObject()] = true
 	}
@@ -233,7 +234,8 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// isReferenced reports whether a message, a scheduled one, a profile, a cover, a report or an album has a ref.
+// isReferenced reports whether any message, scheduled message, profile, tribe cover, report or album
+// contains ref.
 func (d *driver) isReferenced(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
@@ -245,7 +247,7 @@ func (d *driver) isReferenced(ref string) bool {
 	})
 }
 
-// writeCanaryFile makes somebody send a file whose name is the canary to all their conversations.
+// writeCanaryFile makes a user send a file named after the canary to all their conversations.
 func (d *driver) writeCanaryFile(who entity.Caller) {
 	p, before := &d.w.check.files, len(d.w.check.files.uploads)
 	d.submit(who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9, Name: canary})

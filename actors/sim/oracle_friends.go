@@ -9,14 +9,14 @@ import (
 	"kith/actors/pb"
 )
 
-// The phone numbers that tokens have. There are few, so that they are given to others.
+// The pool of phone numbers in tokens is small, so that numbers get reassigned between users.
 const (
 	firstNumber  = uint64(15550000000)
 	phoneNumbers = uint64(4)
 )
 
-// planFriendship plans what two people decide about their friendship, so that much of it is in progress at
-// once. Random calls seldom name the same two people.
+// planFriendship plans many concurrent friendship calls between two users. Random calls rarely involve the
+// same pair.
 func (d *driver) planFriendship() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
@@ -29,7 +29,7 @@ func (d *driver) planFriendship() {
 		req := method.New()
 		d.fill(req.ProtoReflect(), 0)
 		if ask, ok := req.(*pb.SendFriendRequest); ok && !d.oneIn(4) {
-			ask.Answers = nil // Most people ask no questions.
+			ask.Answers = nil // Most users have no screening questions.
 		}
 		if about := req.ProtoReflect().Descriptor().Fields().ByName("user_id"); about != nil {
 			req.ProtoReflect().Set(about, protoreflect.ValueOfString(pair[1-who]))
@@ -46,14 +46,14 @@ func (d *driver) planFriendship() {
 		decide(who, "Friends.Tag")
 		decide(d.w.rng.IntN(2), d.pick("Friends.Accept", "Friends.Remove", "Privacy.Unblock"))
 	}
-	who := d.w.rng.IntN(2) // Somebody blocks a person who is just becoming their friend.
+	who := d.w.rng.IntN(2) // Race a block against a new friendship.
 	d.planFor(t, pair[who], "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	decide(1-who, "Friends.SendRequest")
 	decide(who, "Privacy.Block")
 }
 
-// planContactImport plans that two people import an address book in which everybody is, and that one of them
-// then wants it to be deleted. Random calls seldom come after a consent.
+// planContactImport plans a scenario in which two users import every phone number, and one of them may
+// then delete the imported contacts. Random calls rarely give the required consent first.
 func (d *driver) planContactImport() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
@@ -77,8 +77,7 @@ func (d *driver) planContactImport() {
 	d.planFor(t, pair[0], "Contacts.Import", book)
 }
 
-// compareFriends compares the lists of friends when everybody has heard everything: both of two
-// people are in the other's list or neither is, and nobody is there who was blocked.
+// compareFriends checks at quiescence that friendships are symmetric and that no friend is blocked.
 func (d *driver) compareFriends() {
 	w := d.w
 	for _, name := range []string{"east", "west"} {
@@ -105,7 +104,7 @@ func (d *driver) compareFriends() {
 		for pair := range friends {
 			switch back := [2]string{pair[1], pair[0]}; {
 			case !friends[back]:
-				w.fail("%s is a friend of %s, who does not know it", pair[1], pair[0])
+				w.fail("the friendship between %s and %s is one-sided", pair[1], pair[0])
 			case blocked[pair]:
 				w.fail("%s has blocked %s, and they are friends", pair[0], pair[1])
 			}

@@ -15,10 +15,10 @@ import (
 type liveLocation struct {
 	by      entity.Caller
 	stopped bool
-	planned bool // its first moves
+	planned bool // the first moves are planned
 }
 
-// planLiveLocation plans that two members share a live location.
+// planLiveLocation plans calls in which two members start sharing their live location.
 func (d *driver) planLiveLocation() {
 	convs := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return t.channel || t.empty() })
 	if len(convs) == 0 {
@@ -34,7 +34,7 @@ func (d *driver) planLiveLocation() {
 	d.pause()
 }
 
-// planLiveMoves plans what follows a Start, once its seq is known.
+// planLiveMoves plans the calls that follow Live.Start, once its seq is known.
 func (d *driver) planLiveMoves() {
 	for _, t := range d.conversations() {
 		for _, seq := range slices.Sorted(maps.Keys(t.liveLocations)) {
@@ -60,7 +60,7 @@ func (d *driver) planLiveMoves() {
 	}
 }
 
-// recordLiveCall notes that a live location has begun or was stopped.
+// recordLiveCall records that a live location was started or stopped.
 func (t *conversationModel) recordLiveCall(c *entity.Call, reply proto.Message) {
 	switch req := c.Req.(type) {
 	case *pb.StartLiveRequest:
@@ -74,7 +74,8 @@ func (t *conversationModel) recordLiveCall(c *entity.Call, reply proto.Message) 
 	}
 }
 
-// checkPoint says why a user must not get the point of a live location, or returns "".
+// checkPoint returns a failure message if the user must not receive a live location's coordinates, or ""
+// otherwise.
 func (t *conversationModel) checkPoint(user string, seq uint64) string {
 	switch tr, said := t.liveLocations[seq], t.messages[seq]; {
 	case tr == nil || tr.stopped || said == nil || said.content == nil || !t.isMember(tr.by.User) || t.large:
@@ -106,10 +107,11 @@ func (t *conversationModel) checkLive(user string, reply *pb.ListLiveResponse) s
 	return ""
 }
 
-// compareLiveLocations checks at the end that no point is stored of what has ended, and that each sender could end the others.
+// compareLiveLocations checks at the end of a run that ended shares have no stored coordinates, and that
+// each active share is listed for its sender, who could therefore stop it.
 func (d *driver) compareLiveLocations() {
 	for _, t := range d.conversations() {
-		last := map[string]uint64{} // Each Start ends the sender's earlier one.
+		last := map[string]uint64{} // Each Start replaces the sender's previous share.
 		for seq, tr := range t.liveLocations {
 			last[tr.by.User] = max(last[tr.by.User], seq)
 		}
@@ -123,7 +125,7 @@ func (d *driver) compareLiveLocations() {
 					case t.checkPoint(by.User, seq) != "":
 						d.w.fail("%s still has a row of the live location %d", t.ref, seq)
 					case own.GetSeq() != seq && row.Until > v.Now().UnixMilli():
-						d.w.fail("%s does not know of their live location %d in %s", by.User, seq, t.ref)
+						d.w.fail("the list of %s is missing their live location %d in %s", by.User, seq, t.ref)
 					}
 				})
 			})

@@ -17,17 +17,17 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle gives out the seats of meetups itself, from what people have asked for, and checks each notice that somebody has
-// moved up. Only the times of dates are read from rows: dates_test.go is about them.
+// The oracle assigns meetup seats independently from the RSVPs, and checks every waitlist promotion. Only
+// the dates are read from rows; dates_test.go covers them.
 
 // A meetupModel is the oracle's state of one meetup.
 type meetupModel struct {
 	seats, guests      uint32
 	title, description string
 	dates              []*pb.Meetup_Date
-	lists              map[uint32][]*attendee // by date, in the order of the answers
-	rsvpRounds         int                    // how often the driver has sent everybody there
-	over               map[uint32]bool        // dates that have ended at some time, whatever the clock says now
+	lists              map[uint32][]*attendee // by date, in RSVP order
+	rsvpRounds         int                    // number of times planRSVPs has targeted this meetup
+	over               map[uint32]bool        // dates that have ended, even if the clock has since moved back
 }
 
 // An attendee has a seat at a meetup, or is on its waitlist.
@@ -35,10 +35,11 @@ type attendee struct {
 	user        string
 	guests      uint32
 	waitlisted  bool
-	wasExcluded bool // for a while they could not come
+	wasExcluded bool // was ineligible to attend at some point
 }
 
-// observeMeetups returns a function that learns from a Step and checks it. It runs after those for the events.
+// observeMeetups returns a function that records and checks a Step's effect on meetups. It must run after
+// the Step's events are recorded.
 func (o *oracle) observeMeetups(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
 	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
 	var seated []*pb.NotifyOfPostRequest
@@ -58,13 +59,13 @@ func (o *oracle) observeMeetups(ref entity.Ref, j *host.Job, now time.Time, out 
 		t.recordMeetupDates(writes, now)
 		for _, n := range seated {
 			if g := t.posts.meetups[n.Seq]; g != nil && !g.over[n.Date] && !g.promote(n.Date, n.UserId) {
-				o.w.fail("%s: %s moves up in meetup %d, although others come first or there is no room", ref, n.UserId, n.Seq)
+				o.w.fail("%s: %s was promoted in meetup %d out of turn or without a free seat", ref, n.UserId, n.Seq)
 			}
 		}
 		if answered, ok := reply.(*pb.AnswerMeetupResponse); ok && c != nil {
 			req := c.Req.(*pb.AnswerMeetupRequest)
 			if problem := t.posts.meetups[req.Seq].checkAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
-				o.w.fail("%s: the answer of %s for meetup %d: %s", ref, c.Caller.User, req.Seq, problem)
+				o.w.fail("%s: the RSVP of %s to meetup %d: %s", ref, c.Caller.User, req.Seq, problem)
 			}
 		}
 		for _, seq := range slices.Sorted(maps.Keys(t.posts.meetups)) {
@@ -76,7 +77,7 @@ func (o *oracle) observeMeetups(ref entity.Ref, j *host.Job, now time.Time, out 
 	}
 }
 
-// recordMeetupCall learns from a command.
+// recordMeetupCall applies a successful command to the meetup models.
 func (t *conversationModel) recordMeetupCall(c *entity.Call, reply proto.Message) {
 	all := t.posts.meetups
 	switch req := c.Req.(type) {
@@ -110,7 +111,8 @@ func (g *meetupModel) recordRSVP(date uint32, user string, req *pb.AnswerMeetupR
 	}
 }
 
-// recordMeetupDates learns the dates, and forgets those that are over, meetups that are gone, and people who have left.
+// recordMeetupDates reads dates from a Step's writes, marks past dates as over, and removes deleted
+// meetups and former members.
 func (t *conversationModel) recordMeetupDates(writes []entity.Write, now time.Time) {
 	for _, w := range writes {
 		row := &pb.Meetup{}
@@ -135,12 +137,14 @@ func (t *conversationModel) recordMeetupDates(writes []entity.Write, now time.Ti
 	}
 }
 
-// mayAttend reports whether somebody can have a seat. A moderator reads a meetup past a block, but cannot.
+// mayAttend reports whether a user is eligible for a seat. A block makes a moderator ineligible, even
+// though they can still read the meetup.
 func (t *conversationModel) mayAttend(user string, seq uint64) bool {
 	return t.mayReadPost(user, seq) && t.oracle.mayReach(t.ref.Tenant, t.messages[seq].by, user, false)
 }
 
-// recordDeletedRSVP learns that an answer was deleted. Somebody who may not come any more can lose theirs at any time.
+// recordDeletedRSVP records a deleted RSVP row. The server may delete an ineligible user's RSVP at any
+// time.
 func (t *conversationModel) recordDeletedRSVP(row []byte) {
 	const keyBytes = 4 + 8 + 4
 	key, _ := pb.MeetupAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
@@ -151,7 +155,8 @@ func (t *conversationModel) recordDeletedRSVP(row []byte) {
 	}
 }
 
-// promote gives somebody a seat, and reports whether it was their turn.
+// promote moves a user from the waitlist to a seat. It returns false if the user is not next or does not
+// fit.
 func (g *meetupModel) promote(date uint32, user string) bool {
 	next := g.nextToPromote(date)
 	if next == nil || next.user != user {
@@ -161,7 +166,7 @@ func (g *meetupModel) promote(date uint32, user string) bool {
 	return true
 }
 
-// nextToPromote returns the first who waits if there is room for them.
+// nextToPromote returns the first attendee on the waitlist if enough seats are free, or nil.
 func (g *meetupModel) nextToPromote(date uint32) *attendee {
 	if all := g.waitlist(date); len(all) > 0 && g.fits(date, 1+min(all[0].guests, g.guests)) {
 		return all[0]
@@ -201,12 +206,12 @@ func (g *meetupModel) checkAttendance(date uint32, user string, got *pb.Attendan
 	own := g.find(date, user)
 	seated, place := own != nil && !own.waitlisted, uint32(slices.Index(g.waitlist(date), own)+1)
 	if !g.over[date] && (seated != (got.GetState() == pb.Attendance_GOING) || place != got.GetPlace()) {
-		return fmt.Sprintf("it is %v, but they have a seat: %v, and wait on place %d", got, seated, place)
+		return fmt.Sprintf("attendance is %v, want seated = %v and waitlist position %d", got, seated, place)
 	}
 	return ""
 }
 
-// checkMeetups describes the error in dates that were returned to a user, or returns "".
+// checkMeetups validates meetup dates that were returned to a user. It returns a failure message or "".
 func (o *oracle) checkMeetups(who entity.Caller, items ...*pb.MeetupItem) string {
 	for _, item := range items {
 		t := o.conversation(entity.Conversation(who.Tenant, item.ConversationId))
@@ -217,9 +222,9 @@ func (o *oracle) checkMeetups(who entity.Caller, items ...*pb.MeetupItem) string
 		switch own := g.find(item.Date, who.User); {
 		case g.over[item.Date] || t.dissolved != 0:
 		case item.Address != "" && !organises && (own == nil || own.waitlisted):
-			return "it has an address, although they have no seat"
+			return "reveals the address to a user without a seat"
 		case t.mayReadComments(who.User, item.Seq) && (item.Going != g.seatsTaken(item.Date) || int(item.Waiting) != len(g.waitlist(item.Date))):
-			return fmt.Sprintf("%d seats are taken, and %d people wait", g.seatsTaken(item.Date), len(g.waitlist(item.Date)))
+			return fmt.Sprintf("want %d seats taken and %d users on the waitlist", g.seatsTaken(item.Date), len(g.waitlist(item.Date)))
 		default:
 			if problem := g.checkAttendance(item.Date, who.User, item.Mine); problem != "" {
 				return problem
@@ -229,7 +234,7 @@ func (o *oracle) checkMeetups(who entity.Caller, items ...*pb.MeetupItem) string
 	return ""
 }
 
-// compareSeats checks, when all timers have run, that nobody waits for a seat that is free.
+// compareSeats checks at quiescence that no waitlist promotion is overdue.
 func (t *conversationModel) compareSeats() {
 	for _, seq := range slices.Sorted(maps.Keys(t.posts.meetups)) {
 		g := t.posts.meetups[seq]
@@ -241,7 +246,7 @@ func (t *conversationModel) compareSeats() {
 	}
 }
 
-// planMeetup plans that somebody announces a meetup with few seats.
+// planMeetup plans the creation of a meetup with few seats.
 func (d *driver) planMeetup() {
 	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.meetups) > 1 })) {
 		return
@@ -257,7 +262,8 @@ func (d *driver) planMeetup() {
 	d.pause()
 }
 
-// meetupRequest returns one that ends during the simulation, or has a reminder in it, or neither.
+// meetupRequest returns a request for a meetup with a random start time, chosen so that some meetups end
+// or send reminders during the run.
 func (d *driver) meetupRequest(tribe uint64, address string) *pb.CreateMeetupRequest {
 	starts := d.w.core.Now().UTC().Add([]time.Duration{time.Minute, 62 * time.Minute, 24*time.Hour + 2*time.Minute, 900 * time.Hour}[d.w.rng.IntN(4)])
 	seats := 1 + d.w.rng.Uint32N(2)
@@ -269,7 +275,7 @@ func (d *driver) meetupRequest(tribe uint64, address string) *pb.CreateMeetupReq
 
 func localTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04") }
 
-// planRSVPs plans that everybody wants a seat, and then that some give theirs back, and the organiser changes something.
+// planRSVPs plans RSVPs from all users, followed by a cancellation and a change by the organizer.
 func (d *driver) planRSVPs() {
 	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return t.meetupNeedingRSVPs() == 0 })) {
 		return
@@ -303,7 +309,7 @@ func (d *driver) planRSVPs() {
 	}
 }
 
-// meetupNeedingRSVPs returns the seq of the last meetup to which the driver has not sent everybody twice, or 0.
+// meetupNeedingRSVPs returns the seq of the latest meetup with fewer than two rounds of RSVPs, or 0.
 func (t *conversationModel) meetupNeedingRSVPs() (last uint64) {
 	for seq, g := range t.posts.meetups {
 		if g.rsvpRounds < 2 {
@@ -313,7 +319,8 @@ func (t *conversationModel) meetupNeedingRSVPs() (last uint64) {
 	return last
 }
 
-// writeCanaryMeetups makes somebody announce meetups with the canary as their address, and take a seat at those of others.
+// writeCanaryMeetups makes a user create meetups with the canary as the address, and RSVP to existing
+// meetups.
 func (d *driver) writeCanaryMeetups(who entity.Caller) {
 	d.submit(who, "Calendars.Open", &pb.OpenCalendarRequest{})
 	for _, t := range d.targetsFor("Tribes.") {

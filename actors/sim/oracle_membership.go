@@ -10,10 +10,9 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle learns from events who is a member of a conversation. Large conversations and
-// channels have no events for joins, so it learns those from the rows of the members. It
-// decides by itself when a conversation is large. So it can check that each event reaches the
-// right users: the members, or only the subscribers.
+// The oracle tracks membership through events. Large conversations and channels emit no join events, so
+// for them it reads the member rows. It independently determines when a conversation is large, which lets
+// it check whether each event should reach all members or only subscribers.
 
 // A membership is the content of one member's row.
 type membership struct {
@@ -21,8 +20,8 @@ type membership struct {
 	role pb.Role
 }
 
-// observeMemberRows returns a function that learns from the rows of a Step. It runs after those for the
-// events, or with grows before the one that says that the conversation has become large.
+// observeMemberRows returns a function that records a Step's member rows. It must run after the Step's
+// events are recorded or, if grows is true, just before the BecameLarge event.
 func (o *oracle) observeMemberRows(ref entity.Ref, writes []entity.Write, grows bool) func() {
 	var written []membership
 	for _, w := range writes {
@@ -49,11 +48,11 @@ func (o *oracle) checkMemberRows(t *conversationModel, written []membership, gro
 	for _, m := range written {
 		in := m.role != pb.Role_ROLE_UNSPECIFIED
 		switch {
-		case in && t.dissolved != 0 && t.roles[m.user] == m.role: // The row has changed before the page with it was closed.
+		case in && t.dissolved != 0 && t.roles[m.user] == m.role: // Members are removed in batches, and this row's batch is still pending.
 		case in && t.dissolved != 0:
 			o.w.fail("%s: %s is a member, although it was dissolved", t.ref, m.user)
 		case in && !t.isMember(m.user):
-			delete(t.banned, m.user) // The rows do not say who has let them in.
+			delete(t.banned, m.user) // The rows do not show whether an admin lifted the ban.
 			t.join(m.user, o.logs[t.ref]+1)
 			t.since[m.user] = o.logs[t.ref]
 			unseen = m.user
@@ -66,7 +65,7 @@ func (o *oracle) checkMemberRows(t *conversationModel, written []membership, gro
 		o.w.fail("%s: %s has joined, but there is no event for it", t.ref, unseen)
 	}
 	if grew := t.large && !large; grew != grows {
-		o.w.fail("%s: it has become large: %v; an event says so: %v", t.ref, grew, grows)
+		o.w.fail("%s: became large = %v, but BecameLarge emitted = %v", t.ref, grew, grows)
 	}
 }
 
@@ -85,7 +84,7 @@ func (o *oracle) checkNotBanned(t *conversationModel, byAdmin bool, users ...str
 	}
 }
 
-// liftBans ends the bans of people to whom an admin has sent an invitation.
+// liftBans unbans the invited users if the inviter has the BAN right.
 func (o *oracle) liftBans(t *conversationModel, by string, invited []string) {
 	for _, user := range invited {
 		if t.mayBan(by) {
@@ -121,9 +120,9 @@ func (t *conversationModel) empty() bool {
 	return true
 }
 
-// checkRecipients checks the recipients of an event of a conversation. They must be all users who may
-// read it, either listed as members or as subscribers. For those who leave with the event, it
-// must be the last one. large says whether the conversation was large before the event.
+// checkRecipients checks that an event reaches exactly the users who may read it, as members or as
+// subscribers, and that it is marked as the last event for users who leave with it. large is whether the
+// conversation was large before the event.
 func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bool) {
 	gone := t.dissolved != 0 && e.Seq > t.dissolved
 	var want []uint64
@@ -135,7 +134,7 @@ func (o *oracle) checkRecipients(t *conversationModel, e *entity.Event, large bo
 			t.ref, e.Seq, e.Type.Name, e.Audience.Users, e.Audience.Subscribers, large, t.audience(e.Seq))
 	}
 	for _, user := range userIDs {
-		if t.posts.post != 0 { // Nobody hears a thread.
+		if t.posts.post != 0 { // Thread events have no recipients.
 			break
 		}
 		number, may := entity.UserNumber(t.ref.Tenant, user), t.inReadableRange(user, e.Seq)
@@ -165,18 +164,18 @@ func (o *oracle) disconnect() {
 	}
 }
 
-// leaver returns the user for whom an event is the last one.
+// leaver returns the member who leaves with event e.
 func (o *oracle) leaver(t *conversationModel, e *entity.Event) string {
 	for user := range t.members {
 		if entity.UserNumber(t.ref.Tenant, user) == e.LastFor && t.isMember(user) {
 			return user
 		}
 	}
-	o.w.fail("%s: event %d (%s) is marked as the last one for somebody who is not a member", t.ref, e.Seq, e.Type.Name)
+	o.w.fail("%s: event %d (%s) is marked as the last event for a non-member", t.ref, e.Seq, e.Type.Name)
 	return ""
 }
 
-// dissolve removes all members with an event.
+// dissolve removes all members as of seq.
 func (t *conversationModel) dissolve(seq uint64) {
 	t.dissolved = seq
 	for user := range t.members {
@@ -186,7 +185,8 @@ func (t *conversationModel) dissolve(seq uint64) {
 	}
 }
 
-// observeViews returns a function that learns from a Step who has viewed posts, and who is not counted.
+// observeViews returns a function that records post views, and the settings that exclude a user from view
+// counts.
 func (o *oracle) observeViews(ref entity.Ref, j *host.Job, env entity.Env, out *entity.Outcome) func() {
 	c := successfulCall(ref, j, out)
 	if c == nil {
@@ -222,7 +222,7 @@ func (t *conversationModel) view(user string, through uint64) {
 	t.viewed[user] = max(t.viewed[user], through)
 }
 
-// checkViews describes the error in a reply with numbers of views, or returns "".
+// checkViews validates the view counts returned to a user. It returns a failure message or "".
 func (t *conversationModel) checkViews(user string, asked []uint64, posts []*pb.PostViews) string {
 	got := map[uint64]uint32{}
 	for _, p := range posts {
@@ -232,7 +232,7 @@ func (t *conversationModel) checkViews(user string, asked []uint64, posts []*pb.
 		views, shown := got[seq]
 		switch may := t.messages[seq] != nil && t.mayRead(user, seq); {
 		case shown != may:
-			return "it has the views of a post that the user may not see, or lacks those of one that they may see"
+			return "view counts do not match the set of posts that the user may read"
 		case shown && views != t.views[seq]:
 			return "the number of views is wrong"
 		}
@@ -249,8 +249,8 @@ const (
 
 var memberTable = byte(proto.GetExtension((&pb.Member{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 
-// isMember reports whether a row is that of a member of a conversation. Rows of tells do not
-// belong to an entity, so they have another kind.
+// isMember reports whether key belongs to a conversation's member table. The kind byte rules out tell
+// rows, which belong to no entity.
 func isMember(key []byte) bool {
 	return len(key) > tableAt && key[kindAt] == byte(pb.Kind_CONVERSATION) && key[tableAt] == memberTable
 }

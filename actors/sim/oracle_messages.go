@@ -74,8 +74,7 @@ func (t *conversationModel) reactionCounts(user string, seq uint64) map[string]u
 	return counts
 }
 
-// checkReactions describes the error in the reactions that were returned to a user, or returns
-// "".
+// checkReactions validates the reactions returned to a user. It returns a failure message or "".
 func (t *conversationModel) checkReactions(user string, asked []uint64, resp *pb.ListReactionsResponse) string {
 	shown := map[uint64]map[string]uint32{}
 	for _, m := range resp.Messages {
@@ -92,7 +91,7 @@ func (t *conversationModel) checkReactions(user string, asked []uint64, resp *pb
 	return ""
 }
 
-// checkPins describes the error in the pins that were returned to a user, or returns "".
+// checkPins validates the pins returned to a user. It returns a failure message or "".
 func (o *oracle) checkPins(c *entity.Call, resp *pb.ListPinsResponse) string {
 	t, user, shown := o.conversation(c.To), c.Caller.User, map[uint64]bool{}
 	for _, item := range resp.Pins {
@@ -121,8 +120,8 @@ type forwardSource struct {
 	seq uint64
 }
 
-// observeForwards learns from a Step which messages are copies. It checks that users forward only
-// what they may read.
+// observeForwards returns a function that records forwarded copies, and checks that users forward only
+// messages that they may read.
 func (o *oracle) observeForwards(j *host.Job, out *entity.Outcome) func() {
 	if j.Call() == nil || out.Err != nil || j.Call().Method.Name != "Messages.Forward" {
 		return func() {}
@@ -130,7 +129,7 @@ func (o *oracle) observeForwards(j *host.Job, out *entity.Outcome) func() {
 	return func() {
 		req, caller := j.Call().Req.(*pb.ForwardRequest), j.Call().Caller
 		for i, e := range out.Events {
-			if req.ConversationId == e.Ref.ID { // Otherwise another conversation has returned the original.
+			if req.ConversationId == e.Ref.ID { // checkAskReplies covers forwards from other conversations.
 				o.checkForwardedContent(e.Ref, caller.User, req.Seqs[i], e.Body.(*pb.MessageSent).Content)
 			}
 		}
@@ -144,15 +143,15 @@ func (o *oracle) observeForwards(j *host.Job, out *entity.Outcome) func() {
 	}
 }
 
-// checkForwardedContent checks the content of a message that a user forwards. A copy has no entities that only a
-// feature can send.
+// checkForwardedContent checks that a forwarded copy matches the original as the user sees it, ignoring
+// server-generated text entities.
 func (o *oracle) checkForwardedContent(ref entity.Ref, user string, seq uint64, content *pb.Content) {
 	if t := o.conversation(ref); !t.mayRead(user, seq) || !proto.Equal(withoutServerEntities(t.visibleContent(user, seq)), withoutServerEntities(content)) {
 		o.w.fail("%s: %s forwards message %d with the content %v, want %v", ref, user, seq, content, t.visibleContent(user, seq))
 	}
 }
 
-// withoutServerEntities returns a content without the text entities that the simulated clients never send.
+// withoutServerEntities returns c without any text entities other than mentions.
 func withoutServerEntities(c *pb.Content) *pb.Content {
 	if c.GetText() == nil {
 		return c

@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// nearbyCells has cells in two districts, with the areas that others are told for them.
+// nearbyCells maps test cells in two districts to their expected public areas.
 var nearbyCells = map[string]struct {
 	area     string
 	district uint64
@@ -21,7 +21,7 @@ var nearbyCells = map[string]struct {
 	"8808ed351bfffff": {"8708ed351ffffff", 157039036727295},
 }
 
-// planNearby plans that two people show themselves, move and look for each other.
+// planNearby plans a scenario in which two users become visible nearby, move, and search for each other.
 func (d *driver) planNearby() {
 	cell := func() string { return d.pick(slices.Sorted(maps.Keys(nearbyCells))...) }
 	for range 2 {
@@ -36,7 +36,7 @@ func (d *driver) planNearby() {
 	}
 }
 
-// recordNearbyCall checks the reply to a command about people nearby, and notes who has hidden.
+// recordNearbyCall checks the reply to a Nearby command and records whether the user is hidden.
 func (o *oracle) recordNearbyCall(c *entity.Call, reply proto.Message) {
 	const tick = 15 * 60 // seconds
 	cell, area := "", ""
@@ -49,7 +49,7 @@ func (o *oracle) recordNearbyCall(c *entity.Call, reply proto.Message) {
 	case *pb.MoveNearbyResponse:
 		cell, area = c.Req.(*pb.MoveNearbyRequest).Cell, reply.Area
 		if reply.From != 0 && uint64(reply.From)%(tick*1000) != c.To.ID%tick*1000 {
-			o.w.fail("others see a move of %s at %d, which is not their tick", c.Caller.User, reply.From)
+			o.w.fail("a move by %s becomes visible at %d, which is not the user's tick", c.Caller.User, reply.From)
 		}
 	}
 	if want, known := nearbyCells[cell]; known && area != want.area {
@@ -64,14 +64,15 @@ func (o *oracle) checkNearby(c *entity.Call, reply *pb.FindNearbyResponse) strin
 		}
 		for _, of := range []entity.Ref{c.To, entity.User(c.To.Tenant, p.UserId)} {
 			if len(p.Shared) > 0 && o.unmatched[of] {
-				return fmt.Sprintf("%s is matched, and %s has turned that off", p.UserId, of)
+				return fmt.Sprintf("%s is matched by interests, but %s has paused matching", p.UserId, of)
 			}
 		}
 	}
 	return ""
 }
 
-// compareDistricts checks at the end that everybody who is shown stands in their area, and nobody anywhere else.
+// compareDistricts checks at the end of a run that the district indexes list exactly the visible users,
+// each in the correct area.
 func (d *driver) compareDistricts() {
 	var got, want []string
 	for _, user := range userIDs {
@@ -84,13 +85,13 @@ func (d *driver) compareDistricts() {
 	}
 	for _, place := range nearbyCells {
 		req := &pb.AroundRequest{District: place.district, Limit: 100}
-		_, _ = fmt.Sscanf(place.area, "%x", &req.Area) // It is written above.
+		_, _ = fmt.Sscanf(place.area, "%x", &req.Area) // The areas in nearbyCells are valid.
 		c := d.ownCall(d.signInCaller(userIDs[0]), req)
 		for _, user := range d.w.reg.Query(d.w.check.durable, c, d.w.check.queryEnv(c.To)).Reply.(*pb.AroundResponse).UserIds {
 			got = append(got, user+" in "+place.area)
 		}
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
-		d.w.fail("the districts have %q, and the users say %q", got, want)
+		d.w.fail("the district indexes contain %q, want %q", got, want)
 	}
 }

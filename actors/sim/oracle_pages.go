@@ -11,14 +11,14 @@ import (
 // A pageModel is the oracle's state of a user's page, which may not exist yet. The followers are
 // the members of the conversation.
 type pageModel struct {
-	owner   string          // empty: there is no page yet
-	removed map[string]bool // who has to be accepted before they follow the owner again
+	owner   string          // empty until the page exists
+	removed map[string]bool // removed followers, who need approval to follow again
 }
 
 func newPageModel() pageModel { return pageModel{removed: map[string]bool{}} }
 
-// observePage returns a function that learns from a Step what becomes of somebody on a page, and checks who
-// follows its owner now. It runs after those for the events and the rows.
+// observePage returns a function that records and checks a Step's effect on a page's followers. It must
+// run after the Step's events and member rows are recorded.
 func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c := successfulCall(ref, j, out)
 	if c == nil {
@@ -45,7 +45,7 @@ func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) f
 			want, here = false, t.isMember(req.UserId)
 		}
 		if want != here {
-			o.w.fail("%s: after %s of %s, somebody follows %s: %v, want %v", ref, c.Method.Name, me, t.page.owner, here, want)
+			o.w.fail("%s: after %s by %s, following %s = %v, want %v", ref, c.Method.Name, me, t.page.owner, here, want)
 		}
 		for user := range t.page.removed {
 			if t.isMember(user) {
@@ -55,8 +55,8 @@ func (o *oracle) observePage(ref entity.Ref, j *host.Job, out *entity.Outcome) f
 	}
 }
 
-// planFollow plans what happens between somebody and a person whom they follow. Random calls seldom name
-// the same two people.
+// planFollow plans interactions between a page's owner and one follower. Random calls rarely involve the
+// same pair.
 func (d *driver) planFollow() {
 	t, ok := d.w.core.Tenant(d.pick("east", "west"))
 	if !ok {
@@ -67,7 +67,7 @@ func (d *driver) planFollow() {
 	post := func() {
 		d.planFor(t, star, "Messages.Send", &pb.SendRequest{ConversationId: entity.Secret{}.PageNumber(t, star), Content: d.content()})
 	}
-	if d.oneIn(2) { // They block somebody who is just beginning to follow them.
+	if d.oneIn(2) { // Race a block against a new follow.
 		d.planFor(t, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FOLLOW, Audience: pb.Audience_EVERYBODY})
 		d.planFor(t, star, "Privacy.Unblock", &pb.UnblockRequest{UserId: fan})
 		d.planFor(t, fan, "Pages.Unfollow", &pb.UnfollowRequest{UserId: star})
@@ -102,9 +102,8 @@ func (d *driver) planFollow() {
 	}
 }
 
-// comparePages compares who follows whom when everybody has heard everything: what pages say, what
-// their followers say, and the numbers on people's cards. Nobody follows whom they have blocked, or
-// who has blocked them.
+// comparePages checks at quiescence that page members, followed lists and the counts on cards agree, and
+// that no follow exists across a block.
 func (d *driver) comparePages() {
 	for _, name := range []string{"east", "west"} {
 		tenant, _ := d.w.core.Tenant(name)
@@ -124,7 +123,7 @@ func (d *driver) comparePages() {
 	d.w.settle()
 }
 
-// follows reports whether one person follows another, and checks that neither has blocked the other.
+// follows reports whether user follows other. If so, it checks that neither has blocked the other.
 func (d *driver) follows(tenant entity.Tenant, user, other string) bool {
 	o := d.w.check.oracle
 	if t := o.conversations[entity.Conversation(tenant, entity.Secret{}.PageNumber(tenant, other))]; user == other || t == nil || !t.isMember(user) {
@@ -136,13 +135,13 @@ func (d *driver) follows(tenant entity.Tenant, user, other string) bool {
 	return true
 }
 
-// compareFollows compares a person's list and card with whom they follow and who follows them.
+// compareFollows checks a user's followed list and card against the expected follows and followers.
 func (d *driver) compareFollows(me entity.Caller, followed, followers []string) {
 	ask := func(method string, req entity.Message, learn func(entity.Result)) {
 		d.w.core.Submit(&entity.Call{Method: d.w.reg.ByName(method), To: me.Ref(), Caller: me, Req: req}, learn)
 	}
 	ask("Pages.Followed", &pb.ListFollowedRequest{UserId: me.User}, func(res entity.Result) {
-		reply, _ := res.Reply.(*pb.ListFollowedResponse) // nil: they have never been here.
+		reply, _ := res.Reply.(*pb.ListFollowedResponse) // The reply is nil if the user does not exist.
 		if got := slices.Sorted(slices.Values(reply.GetUserIds())); !slices.Equal(got, followed) {
 			d.w.fail("at the end, %s follows %v, and their list says %v", me.User, followed, got)
 		}

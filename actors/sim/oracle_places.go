@@ -15,8 +15,8 @@ var placePoints = []struct {
 	district            uint64
 }{{48.861, 2.336, 557755190476799}, {48.862, 2.337, 557755190476799}, {69.633, 18.91, 157039036727295}}
 
-// planPlace plans that admins open a conversation and put it on the map, that they may take it off again,
-// and that somebody looks there.
+// planPlace plans a scenario in which admins put a conversation on the map and sometimes remove it, and a
+// user searches the district.
 func (d *driver) planPlace() {
 	groups := slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.group || t.empty() })
 	if len(groups) == 0 {
@@ -31,7 +31,7 @@ func (d *driver) planPlace() {
 		if d.oneIn(3) {
 			until = d.w.core.Now().Add(time.Duration(1+d.w.rng.IntN(600)) * time.Second).UnixMilli()
 		}
-		hidden := !d.oneIn(8) // Otherwise a group is refused, and loses the place that it has.
+		hidden := !d.oneIn(8) // A group with visible history cannot be a place.
 		d.plan(user, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.conv.ref.ID, JoinRule: pb.JoinRule_OPEN, HistoryHidden: &hidden})
 		d.plan(user, "Places.Put", &pb.PutPlaceRequest{ConversationId: d.conv.ref.ID, Latitude: spot.latitude, Longitude: spot.longitude, Until: until})
 		d.pause()
@@ -45,26 +45,26 @@ func (d *driver) planPlace() {
 func (o *oracle) checkPlaces(c *entity.Call, reply *pb.AroundPlacesResponse) string {
 	for _, p := range reply.Places {
 		if t := o.conversations[entity.Conversation(c.To.Tenant, p.ConversationId)]; t == nil || !t.group || t.empty() {
-			return fmt.Sprintf("%d is no group or channel of this tenant that has members", p.ConversationId)
+			return fmt.Sprintf("%d is not a non-empty group or channel in this tenant", p.ConversationId)
 		}
 	}
 	return ""
 }
 
-// comparePlaces checks at the end that each place is once in a district, under its rank, and is counted for an admin
-// of its conversation. Districts and users must have no others.
+// comparePlaces checks at the end of a run that each place has exactly one district entry, with the
+// correct rank, and is attributed to one of its admins. No other entries may exist.
 func (d *driver) comparePlaces() {
 	var placed, listed, ranked, counted []string
 	err := d.w.check.durable.Scan(nil, nil, false, func(key, val []byte) bool {
-		const keyAt = 17 // After the entity and the number of the table.
+		const keyAt = 17 // Skips the entity prefix and the table number.
 		ref := entity.RefOfKey(key)
-		switch table, _ := d.w.reg.TableOf(key); table { // A key that is invalid fails another check.
+		switch table, _ := d.w.reg.TableOf(key); table { // Another check reports invalid keys.
 		case "PlaceLocation":
 			row := &pb.PlaceLocation{}
-			_ = row.UnmarshalVT(val) // So does a row.
+			_ = row.UnmarshalVT(val) // Another check reports invalid rows.
 			placed, ranked = append(placed, fmt.Sprint(ref, entity.User(ref.Tenant, row.UserId))), append(ranked, fmt.Sprint(ref, row.Rank))
 			if t := d.w.check.oracle.conversations[ref]; !t.isMember(row.UserId) || t.roles[row.UserId] < pb.Role_ADMIN {
-				d.w.fail("%s is the place of %s, who is no admin", ref, row.UserId)
+				d.w.fail("place %s is attributed to %s, who is not an admin", ref, row.UserId)
 			}
 		case "DistrictPlace":
 			k, _ := pb.DistrictPlaceKey{}.TakeFrom(key[keyAt:])

@@ -18,15 +18,15 @@ func (d *driver) connect() {
 	node, heads := w.anyReplica()
 	node.InitialPositions(owner, nil, heard, func(got entity.InitialPositions) {
 		if problem := d.checkInitialPositions(owner, got, node.Published(), heads); problem != "" {
-			w.fail("%s/%s received a wrong welcome: %s", owner.User, owner.Device, problem)
+			w.fail("%s/%s received wrong initial positions: %s", owner.User, owner.Device, problem)
 		}
 	})
 }
 
-// checkInitialPositions describes the error in what a device receives when it connects, or returns "".
-// It must contain every conversation whose events the user receives, even if there are no new
-// ones, because the device can only recover events of these conversations. Its node has
-// published the commits up to revision, and with them the events up to heads.
+// checkInitialPositions validates the positions sent to a connecting device, and returns a failure message
+// or "". They must include every conversation whose events the user receives, even idle ones, because a
+// device can recover only listed conversations. revision and heads are the last commit and events that the
+// node has published.
 func (d *driver) checkInitialPositions(owner entity.Caller, got entity.InitialPositions, revision uint64, heads map[entity.Ref]uint64) string {
 	w := d.w
 	if got.Positions[0].Err != nil {
@@ -44,7 +44,7 @@ func (d *driver) checkInitialPositions(owner entity.Caller, got entity.InitialPo
 		switch {
 		case !ok && idle && want.Err == nil && !want.Ended && want.PushToMembers:
 			return fmt.Sprintf("%s is missing, although the user is a member", t.ref)
-		case !ok || p.Err != nil || want.Err != nil || want.Ended: // The last event for this user reports that.
+		case !ok || p.Err != nil || want.Err != nil || want.Ended: // The user's last event reports the end of access.
 		case p.Epoch != want.Epoch || p.Head > want.Head && want.Head >= want.Since || p.Head < min(published, want.Head):
 			return fmt.Sprintf("%s has the position %+v; the last published event is %d and the durable position is %+v", t.ref, p, published, want)
 		case p.Revision <= revision && p.Head > published:

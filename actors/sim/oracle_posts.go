@@ -16,9 +16,12 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle decides who may read which post and comment, from what people have asked for: audiences, visibility,
-// blocks, friendships and follows. Bans and ages are read from rows: timers end the former, and somebody who is too young gets no event.
-// So is whether a comment has crossed a change of its post's readers, which depends on when an ask was answered.
+// The oracle derives who may read each post and comment from audiences, visibility, blocks, friendships
+// and follows. It reads three things from rows instead:
+//   - bans, because timers end them
+//   - ages, because an underage user gets no event
+//   - whether a comment raced with a change to its post's audience, which depends on when an ask was
+//     answered
 
 // A postsModel is the oracle's state of a tribe, a page or a comment thread, apart from its
 // messages.
@@ -27,17 +30,17 @@ type postsModel struct {
 	name          string
 	visibility    pb.Conversation_Visibility
 	frozen        bool
-	readers       map[uint64]*pb.Readers // by seq; nil: all members
-	wasRestricted map[uint64]bool        // posts of a page that were for fewer at some time
-	cases         []uint64               // ids of all that were reported
+	readers       map[uint64]*pb.Readers // by seq; nil means all members
+	wasRestricted map[uint64]bool        // posts that ever had a narrower audience than all members
+	cases         []uint64               // IDs of report cases
 
-	widened map[uint64]uint32       // of posts or comments, by seq
+	widened map[uint64]uint32       // Widened counter of each post or comment, by seq
 	banned  map[uint64]bool         // by user number
 	meetups map[uint64]*meetupModel // by seq
 
 	parent *conversationModel // the tribe of a group, or the tribe or page of a thread
-	post   uint64             // 0: it is no thread
-	wrote  map[string]uint64  // the last event with which somebody has written or edited a comment
+	post   uint64             // seq of the thread's post; zero if this is not a thread
+	wrote  map[string]uint64  // seq of each user's last comment or edit
 }
 
 func newPostsModel() postsModel {
@@ -47,7 +50,8 @@ func newPostsModel() postsModel {
 	}
 }
 
-// observePosts returns a function that learns from a Step. It runs before those for the events.
+// observePosts returns a function that records a Step's effect on posts. It must run before the Step's
+// events are recorded.
 func (o *oracle) observePosts(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c, reply, writes := successfulCall(ref, j, out), out.Reply, out.Writes
 	return func() {
@@ -64,7 +68,7 @@ func (o *oracle) observePosts(ref entity.Ref, j *host.Job, out *entity.Outcome) 
 
 func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 	last := binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])
-	switch table, _ := o.w.reg.TableOf(w.Key); table { // An invalid key or row fails another check.
+	switch table, _ := o.w.reg.TableOf(w.Key); table { // Another check reports invalid keys.
 	case "Ban":
 		o.conversation(ref).posts.banned[last] = w.Val != nil
 	case "Age":
@@ -73,11 +77,11 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 		o.adultSince[ref] = age.AdultSince
 	case "PostSettings":
 		row := &pb.PostSettings{}
-		_ = row.UnmarshalVT(w.Val) // Likewise.
+		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
 		o.conversation(ref).posts.widened[last] = row.Widened
 	case "Comment":
 		row := &pb.Comment{}
-		_ = row.UnmarshalVT(w.Val) // Likewise.
+		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
 		o.conversation(ref).posts.widened[last] = row.Widened
 	case "CaseCopy":
 		f := &o.conversation(ref).posts
@@ -121,7 +125,8 @@ func (o *oracle) recordPostCall(c *entity.Call, reply proto.Message) {
 	}
 }
 
-// recordPostEvent learns from an event, and checks that its audience gets no post that some of them may not read.
+// recordPostEvent records an event, and checks that a post is sent as a stub if some recipients may not
+// read it.
 func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.TribeDissolving, *pb.TribeRestored:
@@ -140,7 +145,7 @@ func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body pro
 	}
 }
 
-// observeNameConflict returns a function that learns that a tribe was too late for its name.
+// observeNameConflict returns a function that hides a tribe if it has lost a race for its name.
 func (o *oracle) observeNameConflict(ref entity.Ref, j *host.Job, out *entity.Outcome) func() {
 	c := successfulCall(ref, j, out)
 	if c == nil || c.Method.Name != "Tribes.NameLost" || len(out.Events) == 0 {
@@ -151,7 +156,7 @@ func (o *oracle) observeNameConflict(ref entity.Ref, j *host.Job, out *entity.Ou
 
 func (t *conversationModel) hasPosts() bool { return t.posts.tribe || t.page.owner != "" }
 
-// audienceKind returns for whom a post is.
+// audienceKind returns a post's effective audience.
 func (t *conversationModel) audienceKind(seq uint64) pb.Readers_Kind {
 	kind := cmp.Or(t.posts.readers[seq].GetKind(), pb.Readers_MEMBERS)
 	if kind == pb.Readers_FOLLOWERS && !t.posts.tribe {
@@ -160,12 +165,13 @@ func (t *conversationModel) audienceKind(seq uint64) pb.Readers_Kind {
 	return kind
 }
 
-// needsStub reports whether there is a post at seq that must not be sent to anybody who has not asked for it.
+// needsStub reports whether the post at seq must be delivered as a stub.
 func (t *conversationModel) needsStub(seq uint64) bool {
 	return t.messages[seq] != nil && (t.posts.tribe || t.audienceKind(seq) > pb.Readers_MEMBERS)
 }
 
-// withholds reports whether a post or a comment is not for a user, although they were there.
+// withholds reports whether a post or comment is hidden from a user even though it is in their readable
+// range.
 func (t *conversationModel) withholds(user string, seq uint64) bool {
 	said, above := t.messages[seq], t.posts.parent
 	switch {
@@ -224,27 +230,30 @@ func (t *conversationModel) mayReadPublic(user string) bool {
 	return open && t.dissolved == 0 && !t.posts.banned[entity.UserNumber(t.ref.Tenant, user)]
 }
 
-// mayReach reports whether nothing stands between an author and a reader.
+// mayReach reports whether an author's content may reach a reader. It may not if either has blocked the
+// other, or if the author is a minor and the reader is a stranger.
 func (o *oracle) mayReach(t entity.Tenant, author, reader string, stranger bool) bool {
 	return !o.blocked[entity.User(t, author)][reader] && !o.blocked[entity.User(t, reader)][author] && !(stranger && o.minors[entity.User(t, author)])
 }
 
-// protectsMinor reports whether a reader is a minor who gets nothing from an author where no moderator reads.
+// protectsMinor reports whether the reader is a minor who is not the author's friend. Such a reader must
+// not see the author's restricted content, which moderators cannot review.
 func (o *oracle) protectsMinor(t entity.Tenant, author, reader string) bool {
 	return o.minors[entity.User(t, reader)] && !o.friends[entity.User(t, author)][reader]
 }
 
-// moderates reports whether a user may delete what others write in a tribe or on a page.
+// moderates reports whether a user may delete other users' messages in a tribe or on a page.
 func (t *conversationModel) moderates(user string) bool {
 	return t.hasPosts() && t.can(user, pb.Right_DELETE_MESSAGES, t.roles[user] >= pb.Role_ADMIN)
 }
 
-// mayReadComments reports whether a user may read the comments on a post. An author who has left may only as a stranger.
+// mayReadComments reports whether a user may read the comments on a post. An author who has left is
+// treated like any other non-member.
 func (t *conversationModel) mayReadComments(user string, seq uint64) bool {
 	return t.mayReadPost(user, seq) && (t.isMember(user) || t.audienceKind(seq) == pb.Readers_PUBLIC && t.mayReadPublic(user))
 }
 
-// mayReadThread is mayReadComments for a thread.
+// mayReadThread reports whether a user may read the comments in this thread.
 func (t *conversationModel) mayReadThread(user string) bool {
 	return t.dissolved == 0 && t.posts.parent.mayReadComments(user, t.posts.post)
 }
@@ -254,7 +263,7 @@ func (t *conversationModel) thread(seq uint64) *conversationModel {
 	return t.oracle.conversations[entity.Conversation(t.ref.Tenant, entity.Secret{}.ThreadNumber(t.ref.Tenant, t.ref.ID, seq))]
 }
 
-// checkPosts describes the error in the answer to a query about posts or comments, or returns "".
+// checkPosts validates the result of a query about posts or comments. It returns a failure message or "".
 func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	t, user := o.conversations[c.To], c.Caller.User
 	if req, ok := c.Req.(*pb.ListCommentsRequest); ok {
@@ -268,7 +277,7 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 		if reply, ok := res.Reply.(*pb.GetPostResponse); ok {
 			return t.checkPost(user, reply.Post)
 		} else if t.mayReadPost(user, req.Seq) {
-			return "it is refused, although they may read the post"
+			return "the query failed, but the user may read the post"
 		}
 	case *pb.ListPostsRequest:
 		return t.checkFeed(user, req.Cursor, req.Hashtag, res)
@@ -284,7 +293,7 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	case *pb.ListReportsRequest:
 		reply, _ := res.Reply.(*pb.ListReportsResponse)
 		if reply != nil && !t.moderates(user) || slices.ContainsFunc(reply.GetCases(), func(c *pb.ReportCaseItem) bool { return c.About.Accused == user }) {
-			return "they are no moderator, or a case is about them"
+			return "the caller is not a moderator, or is the subject of a listed case"
 		}
 	}
 	return ""
@@ -310,7 +319,7 @@ func (t *conversationModel) checkFeed(user, cursor, hashtag string, res entity.R
 			return problem
 		}
 	}
-	before, _ := strconv.ParseUint(cursor, 36, 64) // Without a cursor it is 0.
+	before, _ := strconv.ParseUint(cursor, 36, 64) // An empty cursor yields 0.
 	from, _ := strconv.ParseUint(reply.Cursor, 36, 64)
 	for seq := range t.messages {
 		listed := slices.ContainsFunc(reply.Posts, func(p *pb.PostItem) bool { return p.Seq == seq })
@@ -344,7 +353,7 @@ func checkComments(above *conversationModel, user string, req *pb.ListCommentsRe
 	return ""
 }
 
-// checkCommentItems checks comments of a thread, which may be nil.
+// checkCommentItems validates comments from thread t, which may be nil.
 func (t *conversationModel) checkCommentItems(user string, items []*pb.CommentItem) string {
 	for _, c := range items {
 		switch {

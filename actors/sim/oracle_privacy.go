@@ -11,8 +11,8 @@ import (
 // A privacyModel is the oracle's state of a conversation's privacy settings.
 type privacyModel struct {
 	discreet       map[string]bool   // by user id
-	receiptsOff    map[string]bool   // whose read receipts this conversation knows to be off, by user id
-	protectedSince map[string]uint64 // the seq since which somebody wants a direct conversation to be protected, by user id
+	receiptsOff    map[string]bool   // users with read receipts off, as known to this conversation
+	protectedSince map[string]uint64 // seq at which each user turned on protection in a direct conversation
 	groupProtected bool              // a group or a channel is protected
 }
 
@@ -20,7 +20,7 @@ func newPrivacyModel() privacyModel {
 	return privacyModel{discreet: map[string]bool{}, receiptsOff: map[string]bool{}, protectedSince: map[string]uint64{}}
 }
 
-// recordProtection learns that somebody wants a conversation to be protected, or no longer wants it.
+// recordProtection records that a user turned protection on or off, and checks the resulting state.
 func (o *oracle) recordProtection(t *conversationModel, by string, seq uint64, e *pb.ProtectionChanged) {
 	switch {
 	case t.direct.people == nil:
@@ -39,8 +39,9 @@ func (t *conversationModel) protected() bool {
 	return len(t.privacy.protectedSince) > 0 || t.privacy.groupProtected
 }
 
-// protectedFor reports whether the protection holds for a user. The wish of the other person does not if the user
-// has not answered them, or if it was made behind the user's closed side. Comments are protected with their post.
+// protectedFor reports whether content protection applies to a user. The other participant's setting does
+// not apply if the user has not responded yet, or if it was enabled after the user's side closed. Comments
+// inherit their post's protection.
 func (t *conversationModel) protectedFor(user string) bool {
 	if t.posts.post != 0 {
 		return t.posts.parent.protectedFor(user)
@@ -54,8 +55,8 @@ func (t *conversationModel) protectedFor(user string) bool {
 	})
 }
 
-// checkDiscreet describes a signal that shows what somebody reads or types to or of a discreet person, or
-// returns "".
+// checkDiscreet returns a failure message if a typing or receipt signal is sent to or from a discreet
+// user, or "" otherwise.
 func (t *conversationModel) checkDiscreet(me string, e *entity.Event) string {
 	switch e.Body.(type) {
 	case *pb.Typed, *pb.ReadMoved, *pb.DeliveredMoved:

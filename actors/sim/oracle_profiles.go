@@ -7,7 +7,8 @@ import (
 	"kith/actors/pb"
 )
 
-// planUsername plans that somebody takes a username, is looked for, and gives it up. Random calls seldom name the caller's own.
+// planUsername plans calls that claim, look up and release a username. Random calls rarely use the
+// caller's own username.
 func (d *driver) planUsername() {
 	me := d.caller(false)
 	name := "garden_" + me.User
@@ -17,8 +18,8 @@ func (d *driver) planUsername() {
 	d.planFor(me.Tenant, me.User, "Profiles.DropName", &pb.DropNameRequest{Username: name})
 }
 
-// checkCards describes the error in the cards that were returned to a user, or returns "". Whoever
-// was blocked must see nothing but the names, and a presence that is rough.
+// checkCards checks that a blocked user sees only names and approximate presence on the blocker's card. It
+// returns a failure message or "".
 func (o *oracle) checkCards(c *entity.Call, cards []*pb.PersonItem) string {
 	for _, card := range cards {
 		person := entity.User(c.Caller.Tenant, card.UserId)

@@ -13,19 +13,19 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle learns custom roles, restrictions and the ends of bans from durable calls. It checks that nobody sends
-// against them, and that the admin log has only the texts that it may keep.
+// The oracle tracks custom roles, restrictions and ban expiry through durable calls. It checks that no
+// message violates them, and that the admin log retains only the text that it is allowed to.
 
 // A rightsModel is the oracle's state of a conversation's custom roles, restrictions and bans.
 type rightsModel struct {
 	roles        map[uint32]*pb.CustomRole
-	held         map[string]map[uint32]bool // by user id and role; false: they have left since, so only its denials count
+	held         map[string]map[uint32]bool // by user ID and role; false if only the role's denials still apply
 	restrictions map[string]*pb.Restriction // by user id
-	bannedUntil  map[string]int64           // by user id; 0: for ever
+	bannedUntil  map[string]int64           // by user ID; zero means permanent
 	withheld     []pb.Right_Kind
 	lastRole     uint32
-	link         string          // the token of the latest link
-	originals    map[string]bool // texts that the admin log may have
+	link         string          // token of the latest invite link
+	originals    map[string]bool // markers that the admin log may contain
 }
 
 func newRightsModel() rightsModel {
@@ -35,7 +35,8 @@ func newRightsModel() rightsModel {
 	}
 }
 
-// observeRights returns a function that checks a Step against the rightsModel, and learns from it. It runs before all others.
+// observeRights returns a function that checks a Step against the rightsModel and then updates the model.
+// It must run before the oracle's other observers.
 func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *entity.Outcome) func() {
 	if ref.Kind != pb.Kind_CONVERSATION {
 		return func() {}
@@ -43,7 +44,7 @@ func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *
 	c := successfulCall(ref, j, out)
 	var sent []*pb.Content
 	for _, e := range out.Events {
-		if message, ok := e.Body.(*pb.MessageSent); ok && e.By != assistant { // See consulted.
+		if message, ok := e.Body.(*pb.MessageSent); ok && e.By != assistant { // recordAnswer checks the assistant's messages.
 			sent = append(sent, message.Content)
 		}
 	}
@@ -68,7 +69,7 @@ func (o *oracle) observeRights(ref entity.Ref, j *host.Job, now time.Time, out *
 	}
 }
 
-// expireSanctions ends the sanctions whose time is over.
+// expireSanctions removes expired restrictions and bans.
 func (t *conversationModel) expireSanctions(now int64) {
 	maps.DeleteFunc(t.rights.restrictions, func(_ string, r *pb.Restriction) bool { return r.Until != 0 && r.Until <= now })
 	maps.DeleteFunc(t.banned, func(user string, _ bool) bool {
@@ -102,7 +103,7 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 		for _, id := range req.Take {
 			_, had := l.held[req.UserId][id]
 			if resigns := req.UserId == c.Caller.User && t.roles[req.UserId] != pb.Role_OWNER; had && resigns && (!l.held[req.UserId][id] || len(l.roles[id].GetDenies()) > 0) {
-				l.held[req.UserId][id] = false // What it denies still holds.
+				l.held[req.UserId][id] = false // The role's denials still apply.
 			} else {
 				delete(l.held[req.UserId], id)
 			}
@@ -115,7 +116,7 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 		l.link = reply.(*pb.CreateInviteLinkResponse).Link.Token
 	case *pb.CreateTribeRequest:
 		l.lastRole, l.withheld = 1, req.Permissions.GetWithheld()
-		l.roles[1] = &pb.CustomRole{Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES, pb.Right_BAN}} // And others, which do not matter here.
+		l.roles[1] = &pb.CustomRole{Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES, pb.Right_BAN}} // The role's other rights are irrelevant here.
 	case *pb.ChangeTribeRequest:
 		if len(req.Permissions.GetWithheld()) > 0 {
 			l.withheld = req.Permissions.GetWithheld()
@@ -133,19 +134,19 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 	}
 }
 
-// recordOriginal notes the texts of a message that is edited or revoked, if the admin log may keep them.
+// recordOriginal records the markers in an edited or revoked message if the admin log may retain them.
 func (t *conversationModel) recordOriginal(seq uint64, after *pb.Content) {
 	_, copied := t.copies[seq]
 	if !t.group || !t.large && !t.channel && !t.posts.tribe || copied || t.timers.expiries[seq].ttl != 0 || t.messages[seq] == nil {
 		return
 	}
-	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.messages[seq].content, After: after}) // It was marshalled before.
+	raw, _ := proto.Marshal(&pb.AdminLogEntry{Before: t.messages[seq].content, After: after}) // The content has already been marshaled once.
 	for _, text := range markerPattern.FindAllString(string(raw), -1) {
 		t.rights.originals[text] = true
 	}
 }
 
-// dropGrants keeps only the denials of somebody who leaves.
+// dropGrants removes the rights that a departing member's roles grant, but keeps their denials.
 func (l *rightsModel) dropGrants(user string) {
 	for id := range l.held[user] {
 		if l.held[user][id] = false; len(l.roles[id].GetDenies()) == 0 {
@@ -154,7 +155,7 @@ func (l *rightsModel) dropGrants(user string) {
 	}
 }
 
-// can reports whether a user has a right. usually says whether their rank gives it to them.
+// can reports whether a user has a right. usually is whether the user's rank grants it.
 func (t *conversationModel) can(user string, right pb.Right_Kind, usually bool) bool {
 	denied := slices.Contains(t.rights.restrictions[user].GetDenies(), right)
 	for id, whole := range t.rights.held[user] {
@@ -173,13 +174,14 @@ func (t *conversationModel) mayBan(user string) bool {
 	return t.can(user, pb.Right_BAN, t.roles[user] >= pb.Role_ADMIN)
 }
 
-// checkAdminLog describes what the admin log of a conversation must not have, or returns "".
+// checkAdminLog returns a failure message if an entry is expired or contains text that must not be
+// retained, or "" otherwise.
 func (t *conversationModel) checkAdminLog(now time.Time, acts ...*pb.AdminLogEntry) string {
 	for _, act := range acts {
 		if now.Sub(time.UnixMilli(act.At)) > 48*time.Hour+5*time.Minute {
 			return fmt.Sprintf("the admin log has an entry that is too old: %v", act)
 		}
-		raw, _ := proto.Marshal(act) // It was marshalled before.
+		raw, _ := proto.Marshal(act) // The content has already been marshaled once.
 		for _, text := range markerPattern.FindAllString(string(raw), -1) {
 			if !t.rights.originals[text] {
 				return fmt.Sprintf("the admin log has %q, which it must not keep", text)
@@ -189,7 +191,8 @@ func (t *conversationModel) checkAdminLog(now time.Time, acts ...*pb.AdminLogEnt
 	return ""
 }
 
-// planRestriction plans that an owner restricts somebody or gives them a role, and that they try to write all the same.
+// planRestriction plans a scenario in which an owner restricts, bans or assigns a role to a member, who
+// then tries to send messages.
 func (d *driver) planRestriction() {
 	owner, id, ok := d.chooseOwned()
 	if !ok {
@@ -221,7 +224,7 @@ func (d *driver) planRestriction() {
 	d.plan(owner, "Groups.AdminLog", &pb.AdminLogRequest{ConversationId: id})
 }
 
-// planCustomRole plans that somebody gets a new role, which may then be changed or deleted.
+// planCustomRole plans calls that create and assign a role, and sometimes change or delete it.
 func (d *driver) planCustomRole(owner, whom string, rights []pb.Right_Kind) {
 	id, next := d.conv.ref.ID, d.conv.rights.lastRole+1
 	role := &pb.CreateCustomRoleRequest{ConversationId: id, Name: fmt.Sprint("role ", next), Denies: rights}
@@ -239,7 +242,7 @@ func (d *driver) planCustomRole(owner, whom string, rights []pb.Right_Kind) {
 	}
 }
 
-// planJoinRequests plans that those who are outside try the latest link of a conversation, and ask to join it.
+// planJoinRequests plans calls in which non-members try the latest invite link and send join requests.
 func (d *driver) planJoinRequests() {
 	owner, id, ok := d.chooseOwned()
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// These people sign in, and take each other's addresses. They do nothing else.
+// These users appear only in sign-in scenarios, where they compete for the same email addresses.
 var (
 	signInUsers = []string{"gil", "hal", "ivy"}
 	addresses   = []string{"+first", "+second"}
@@ -28,8 +28,8 @@ func (d *driver) ownCall(who entity.Caller, req proto.Message) *entity.Call {
 	return c
 }
 
-// planSignIn plans what the gateway calls when somebody signs in and changes their credentials. A power cut
-// may end it anywhere.
+// planSignIn plans the internal calls for a sign-in and for credential changes. A crash may interrupt the
+// sequence at any point.
 func (d *driver) planSignIn() {
 	who, name := d.signInCaller(d.pick(signInUsers...)), d.pick(addresses...)
 	proved := func(way pb.Credential_Method, name string) *pb.VerifiedProof {
@@ -47,7 +47,7 @@ func (d *driver) planSignIn() {
 		&pb.SetResetRequest{Wanted: true},
 		&pb.SignInDeviceRequest{First: proved(pb.Credential_MAIL, d.pick(addresses...)), Reclaim: true, Replaces: d.pick(signInUsers...)},
 	}
-	if d.oneIn(3) { // The address is the anchor of this one, and a device in another network waits to take it back.
+	if d.oneIn(3) { // A device on another network tries to reclaim an account with its anchor.
 		joe, anchor := d.signInCaller("joe"), func() *pb.VerifiedProof { return proved(pb.Credential_MAIL, "+joe") }
 		far := joe
 		far.Device = fmt.Sprint("far", d.w.rng.IntN(100))
@@ -58,7 +58,7 @@ func (d *driver) planSignIn() {
 			d.planned = append(d.planned, d.ownCall(joe, &pb.RejectReclaimRequest{Proved: anchor()}))
 		}
 	}
-	if who.User != signInUsers[0] { // That one is erased, and the gateway reserves nothing for such a person.
+	if who.User != signInUsers[0] { // The first user gets erased, and the server never reserves a name for an erased user.
 		more = append(more, &pb.ClaimLoginNameRequest{Name: name, Replaces: d.pick(signInUsers...), Reserve: true})
 	}
 	d.planned = append(d.planned,
@@ -71,7 +71,8 @@ func (d *driver) planSignIn() {
 	}
 }
 
-// compareAddresses checks at the end that an address leads to whoever has it, so that no two have the same.
+// compareAddresses checks at the end of a run that each user's email address resolves to that user, which
+// implies that addresses are unique.
 func (d *driver) compareAddresses() {
 	ask := func(user string, req proto.Message) proto.Message {
 		c := d.ownCall(d.signInCaller(user), req)
@@ -80,7 +81,7 @@ func (d *driver) compareAddresses() {
 	for _, user := range signInUsers {
 		if c := pb.FindCredential(ask(user, &pb.GetLoginStateRequest{}).(*pb.GetLoginStateResponse).Credentials, pb.Credential_MAIL, ""); c != nil {
 			if holder := ask(user, &pb.NameHolderRequest{Name: c.Name}).(*pb.NameHolderResponse); holder.UserId != user || holder.Reserved {
-				d.w.fail("%s has the address %s, which leads to %v", user, c.Name, holder)
+				d.w.fail("%s has the address %s, which resolves to %v", user, c.Name, holder)
 			}
 		}
 	}

@@ -12,27 +12,27 @@ import (
 	"kith/actors/pb"
 )
 
-// A device is a client that is seldom connected. It stores only what Sync returns. Whatever
-// the page size is and whatever happens in the meantime, it must receive everything that its
-// user may see exactly once. In the end it must have the visible log of each conversation from
-// the position where it began, and the correct settings, read positions and unread counts.
+// device is a mostly offline client that stores only the results of Sync. It must receive every visible
+// event exactly once, regardless of page size and concurrent changes. At the end of a run, it must have
+// each conversation's visible log from its starting position, and the correct settings, read positions and
+// unread counts.
 type device struct {
 	owner  entity.Caller
 	token  string
-	paging bool // its token belongs to an unfinished sync
-	begun  bool // it has completed a sync
+	paging bool // a sync is in progress
+	begun  bool // at least one sync has completed
 	asked  *entity.Call
 
 	has  map[uint64]*localConversation // by conversation
-	want map[uint64]localConversation  // during a sync: the position that it must reach in each conversation
+	want map[uint64]localConversation  // positions that the current sync must reach
 }
 
 // A localConversation is a device's copy of one conversation.
 type localConversation struct {
-	base     uint64 // it has the messages above this seq
-	through  uint64 // and all events up to this one
-	floor    uint64 // some events below this one had already been deleted
-	joins    int    // how often its owner had joined the conversation
+	base     uint64 // the copy contains only messages after this seq
+	through  uint64 // last seq received
+	floor    uint64 // the log's floor when the copy was created
+	joins    int    // the owner's join count
 	messages map[uint64]*pb.Content
 	dialog   *pb.DialogItem
 }
@@ -84,7 +84,7 @@ func (d *driver) syncAll(dev *device) {
 	}
 }
 
-// dropPendingSyncs forgets the requests of devices that were not answered.
+// dropPendingSyncs discards all unanswered sync requests.
 func (o *oracle) dropPendingSyncs() {
 	for _, dev := range o.devices {
 		dev.asked = nil
@@ -128,7 +128,7 @@ func (o *oracle) checkSyncPage(c *entity.Call, resp *pb.SyncResponse) string {
 		ref := entity.Conversation(dev.owner.Tenant, id)
 		floor := o.floor(ref, dev.owner.User)
 		if floor > want.through || has != nil && o.conversation(ref).allExpired(dev.owner.User, max(has.through, floor-1), want.through) {
-			continue // It was deleted in the meantime. The next sync reports that.
+			continue // The events were deleted during the sync, which the next sync reports.
 		}
 		if still && (has == nil || has.through < want.through) {
 			return fmt.Sprintf("the sync has ended, but conversation %d does not reach seq %d, the end of its log at the first page: %+v", id, want.through, has)
@@ -137,8 +137,8 @@ func (o *oracle) checkSyncPage(c *entity.Call, resp *pb.SyncResponse) string {
 	return ""
 }
 
-// syncTargets returns what a device must have at the end of a sync that begins now: every dialog up
-// to the current end of its log.
+// syncTargets returns the positions that a sync starting now must reach: the last readable seq of every
+// dialog.
 func (o *oracle) syncTargets(dev *device) map[uint64]localConversation {
 	want := map[uint64]localConversation{}
 	for id, entered := range o.dialogs[dev.owner.Ref()] {
@@ -167,7 +167,7 @@ func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 		return "a reset without a reason"
 	case has == nil || item.Reset_:
 		if len(item.Events) > 0 {
-			return "events in a dialog that starts again"
+			return "a reset dialog contains events"
 		}
 		dev.has[id] = &localConversation{
 			base: item.Through, through: item.Through, floor: o.floor(ref, dev.owner.User), joins: entered,
@@ -179,15 +179,15 @@ func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 	if item.More {
 		from := item.Events[0].Seq
 		if hole, ok := bodyOf(item.Events[0]).(*pb.Hole); ok {
-			from = hole.From // The seq of a hole is its last one.
+			from = hole.From // A hole's seq is the end of its range.
 		}
 		has.base, has.through = from-1, from-1
 		maps.DeleteFunc(has.messages, func(seq uint64, _ *pb.Content) bool { return seq <= has.base })
 	}
 	t := o.conversation(ref)
 	if len(t.members[dev.owner.User]) != entered {
-		has.through = item.Through // The user has joined again, but the dialog does not say so yet.
-		if t.direct.closed {       // Or a side that never had an event was closed, which the oracle does not count.
+		has.through = item.Through // The user has rejoined, but the dialog has not been updated yet.
+		if t.direct.closed {       // The counts also differ if a side closed without receiving any event.
 			has.base = item.Through
 			clear(has.messages)
 		}
@@ -202,8 +202,8 @@ func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 	return ""
 }
 
-// mayReset reports whether a reset is allowed: a part of the log was deleted, the user has
-// deleted many messages for themselves, or messages may have changed behind a closed side.
+// mayReset reports whether Sync may reset a dialog. It may if part of the log was deleted, the user
+// deleted many messages, or a side was ever closed.
 func (o *oracle) mayReset(ref entity.Ref, owner entity.Caller) bool {
 	const remembered = 64
 	return o.floor(ref, owner.User) > 1 || o.conversation(ref).deleteCounts[owner.User] > remembered || o.conversation(ref).direct.closed
@@ -241,7 +241,7 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 		}
 		at = e.Seq
 		if _, isStub := body.(*pb.Stub); isStub != (t.needsStub(e.Seq) && t.inReadableRange(user, e.Seq)) {
-			return fmt.Sprintf("wrong %s %d: a sync has veils in place of the posts that are not for all, and of nothing else", name, e.Seq)
+			return fmt.Sprintf("wrong %s %d: a sync must contain stubs for exactly the restricted posts", name, e.Seq)
 		} else if isStub {
 			continue
 		}
@@ -257,7 +257,8 @@ func (o *oracle) applyMissedEvents(has *localConversation, t *conversationModel,
 			return fmt.Sprintf("event %d is missing", seq)
 		}
 	}
-	// Who deletes the chat with a blocked person loses its log at once, and the dialog a moment later.
+	// Deleting a conversation with a blocked user removes access to the log immediately, and the dialog
+	// shortly afterward.
 	deleted := item.Dialog.GetSide() == pb.Side_CLOSED && !t.inReadableRange(user, has.through)
 	if item.Through < has.through && !deleted {
 		return fmt.Sprintf("the log ends at %d, but the device already had it up to %d", item.Through, has.through)
@@ -336,7 +337,7 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 				want[seq] = s.content
 			}
 		}
-		for seq := range t.messages { // Devices ask for these each time.
+		for seq := range t.messages { // Devices fetch restricted posts on demand instead of storing them.
 			if t.needsStub(seq) || t.posts.wasRestricted[seq] {
 				delete(want, seq)
 				delete(has.messages, seq)

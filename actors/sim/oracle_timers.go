@@ -15,34 +15,33 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle learns scheduled actions from durable calls: messages that are to be sent at a
-// certain time, and how long messages are kept. Sometimes the driver waits until everything is
-// done. Then each action that was due must have happened exactly once, and no row may contain
-// a text that nobody may read any more.
+// The oracle tracks scheduled messages and message TTLs through durable calls. Whenever the driver waits
+// for quiescence, every action that was due must have happened exactly once, and no row may contain
+// deleted text.
 
 // A timersModel is the oracle's state of a conversation's scheduled and expiring messages.
 type timersModel struct {
 	waiting map[scheduledKey]*pb.ScheduledItem
-	due     []dueMessage // messages that are due, but not yet settled; the oldest first
+	due     []dueMessage // messages being sent, oldest first
 
-	ttl      uint32            // how long new messages are kept, in seconds; 0: for ever
+	ttl      uint32            // TTL of new messages in seconds; zero means no expiry
 	expiries map[uint64]expiry // when messages expire, by seq
 
-	minSenderRole pb.Role // who may send messages
+	minSenderRole pb.Role // lowest rank that may send messages
 }
 
-// expiry holds the time at which a message was sent, an upper bound for that time if the clock
-// was set back since, and how long the conversation keeps the message (0: for ever). All are in
+// expiry determines when a message expires. sent is its timestamp, past is an upper bound on the send time
+// after the clock has moved back, and ttl is its lifetime, or zero for no expiry. All fields are in
 // milliseconds.
 type expiry struct {
 	sent, past, ttl int64
-	least           int64 // the time to which the clock was set back, which may be hours before past
+	least           int64 // earliest time that the clock was set back to; may be hours before past
 }
 
-// at returns when the message expires, according to what is known at the time now; 0: never.
+// at returns the message's expiry time as known at time now, or 0 if it never expires.
 func (e expiry) at(now int64) int64 { return e.after(now, e.ttl) }
 
-// after returns when the message is older than life.
+// after returns the time at which the message reaches the given age.
 func (e expiry) after(now, life int64) int64 {
 	switch {
 	case life <= 0:
@@ -53,16 +52,17 @@ func (e expiry) after(now, life int64) int64 {
 	return e.sent + life
 }
 
-// setBack records that all messages so far were sent by now, after the clock was set back to a time.
+// setBack caps the send time of all existing messages at now, after the clock has moved back to the given
+// time.
 func (l *timersModel) setBack(to, now int64) {
 	for seq, e := range l.expiries {
 		l.expiries[seq] = expiry{e.sent, min(e.past, now), e.ttl, min(e.least, to)}
 	}
 }
 
-// mayBeLate reports whether a message may stay longer. Messages expire in order, so it has to wait for an
-// earlier one that expires later, because the clock was set back between them. And it may be younger than
-// it seems, if the time was behind.
+// mayBeLate reports whether a message may outlive its TTL. Messages expire in order, so after a backward
+// clock jump, an earlier message can delay this one. A message sent while the clock was behind is also
+// younger than its timestamp suggests.
 func (l *timersModel) mayBeLate(seq uint64, now int64, lags map[[2]int64]int64) bool {
 	for before, e := range l.expiries {
 		end := e.at(now)
@@ -90,15 +90,15 @@ type dueMessage struct {
 	what   *pb.SendRequest
 	item   *pb.ScheduledItem
 	tried  bool
-	gone   bool // its tribe was dissolved meanwhile
+	gone   bool // the tribe has since been dissolved
 }
 
 func newTimersModel() timersModel {
 	return timersModel{waiting: map[scheduledKey]*pb.ScheduledItem{}, expiries: map[uint64]expiry{}}
 }
 
-// observeTimers returns a function that learns from a Step about scheduled actions. It runs before
-// those for the events.
+// observeTimers returns a function that records a Step's effect on scheduled actions. It must run before
+// the Step's events are recorded.
 func (o *oracle) observeTimers(b *host.Activation, j *host.Job, env entity.Env, out *entity.Outcome) func() {
 	ref := b.Ref()
 	if wrong := o.w.checkTime(env.Now); wrong != "" {
@@ -151,7 +151,7 @@ func minSenderRole(ref entity.Ref, writes []entity.Write) (least pb.Role, change
 	return least, changed
 }
 
-// recordCall learns from a successful call.
+// recordCall applies a successful call to the scheduled messages.
 func (l *timersModel) recordCall(c *entity.Call, reply proto.Message, now time.Time) {
 	author := c.Caller.User
 	switch req := c.Req.(type) {
@@ -174,13 +174,14 @@ func (l *timersModel) recordCall(c *entity.Call, reply proto.Message, now time.T
 	}
 }
 
-// observeFiredTimer checks the time at which a timer fires, and follows scheduled messages that are due.
+// observeFiredTimer checks that a timer did not fire early, and returns a function that records any
+// scheduled messages that became due.
 func (o *oracle) observeFiredTimer(d *entity.DueTimer, env entity.Env, out *entity.Outcome) func(*conversationModel) {
 	switch {
 	case !out.Duplicate && out.Err == nil && d.At > env.Now.UnixMilli() && !o.w.setBack:
 		o.w.fail("a timer of %s on %s has fired too early; its time is %d", d.Method(), d.Ref, d.At)
-	case out.Err != nil && out.Err.Code != entity.Overloaded: // Then it fires again.
-		o.w.fail("a timer of %s on %s was refused: %s", d.Method(), d.Ref, out.Err.Msg)
+	case out.Err != nil && out.Err.Code != entity.Overloaded: // An overloaded timer is retried.
+		o.w.fail("a timer of %s on %s failed: %s", d.Method(), d.Ref, out.Err.Msg)
 	}
 	if d.Method() != "Timers.SendScheduled" || out.Err != nil {
 		return nil
@@ -204,7 +205,7 @@ func (o *oracle) observeFiredTimer(d *entity.DueTimer, env entity.Env, out *enti
 	}
 }
 
-// dueOf returns when a message has to be sent or, if it was refused, deleted.
+// dueOf returns when a scheduled message must be sent or, if it was rejected, deleted.
 func dueOf(item *pb.ScheduledItem) int64 {
 	if item.Refused {
 		return item.At + (7 * 24 * time.Hour).Milliseconds()
@@ -212,7 +213,7 @@ func dueOf(item *pb.ScheduledItem) int64 {
 	return item.At
 }
 
-// recordDue moves a message that is being sent out of the waiting ones.
+// recordDue validates a scheduled message and moves it from waiting to due.
 func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now time.Time) {
 	what, name := c.Req.(*pb.SendRequest), scheduledKey{c.Caller.User, id}
 	item := t.timers.waiting[name]
@@ -225,7 +226,7 @@ func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now t
 	t.timers.due = append(t.timers.due, dueMessage{author: name.author, what: what, item: item})
 }
 
-// recordSettled returns a message that was refused to its author's list.
+// recordSettled completes the oldest due message. A rejected message returns to its author's list.
 func (o *oracle) recordSettled(t *conversationModel) {
 	if len(t.timers.due) == 0 || !t.timers.due[0].tried {
 		o.w.fail("%s: a scheduled message is settled before it was sent", t.ref)
@@ -237,7 +238,7 @@ func (o *oracle) recordSettled(t *conversationModel) {
 	t.timers.due = t.timers.due[1:]
 }
 
-// dropScheduled forgets what was scheduled for a tribe that is dissolved.
+// dropScheduled discards the scheduled messages of a dissolved tribe.
 func (o *oracle) dropScheduled(t *conversationModel) {
 	if t.dissolved == 0 || !t.posts.tribe {
 		o.w.fail("%s: scheduled messages are deleted, but it is not a dissolved tribe", t.ref)
@@ -248,7 +249,8 @@ func (o *oracle) dropScheduled(t *conversationModel) {
 	}
 }
 
-// checkScheduledSend checks whether a scheduled message was correctly sent or refused.
+// checkScheduledSend checks that a scheduled message was sent only if its author may send it, and rejected
+// only for a valid reason.
 func (o *oracle) checkScheduledSend(t *conversationModel, c entity.Call, refused *entity.Error) {
 	if refused != nil && refused.Code == entity.Overloaded {
 		return // The server tries again later.
@@ -264,21 +266,21 @@ func (o *oracle) checkScheduledSend(t *conversationModel, c entity.Call, refused
 	t.timers.due[i].tried, t.timers.due[i].item.Refused = true, refused != nil
 	may := t.mayWrite(user, c.Req.(*pb.SendRequest).Content)
 	if refused != nil && refused.Code == entity.Denied && t.direct.waits != "" {
-		return // The other person has not accepted a request yet.
+		return // The other user has not accepted the request yet.
 	}
 	if refused != nil && refused.Code == entity.TooLarge && len(t.openQuestions()) > 0 {
-		return // It is one question too many.
+		return // The assistant has too many open questions.
 	}
 	if refused != nil && (t.posts.frozen || t.posts.parent != nil) {
-		return // A tribe may have denied it.
+		return // The tribe may have rejected the message.
 	}
 	if may && refused != nil && !replies || !may && refused == nil {
 		o.w.fail("%s: scheduled message of %s: sent = %v (%v), but may send = %v", t.ref, user, refused == nil, refused, may)
 	}
 }
 
-// recordRetention learns from an event how long messages are kept, and checks that none expires too
-// early. It runs before everything else that learns from the event.
+// recordRetention records message TTLs and checks that no message expires early. It must run before the
+// event is applied to the rest of the model.
 func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body proto.Message) {
 	switch b := body.(type) {
 	case *pb.AutoDeleteChanged:
@@ -289,11 +291,11 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 		if t.direct.clearing != nil || t.dissolved != 0 && (t.posts.tribe || t.posts.post != 0) {
 			return
 		}
-		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant deletes them then, within an hour.
+		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant-wide TTL, which is enforced within an hour.
 		due := func(end int64) bool { return end != 0 && end <= e.At+o.w.slack() }
 		for seq := range t.messages {
 			end := t.timers.expiries[seq]
-			if end.sent > e.At && o.w.earlier != 0 { // The node may have noticed that before the oracle.
+			if end.sent > e.At && o.w.earlier != 0 { // The node may have detected the clock jump before the oracle.
 				end.past = min(end.past, end.least, o.w.earlier)
 			}
 			if seq >= b.From && seq <= b.Through && !due(end.at(e.At)) && !due(end.after(e.At, life)) {
@@ -303,7 +305,7 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 	}
 }
 
-// checkScheduled describes the error in a list of a user's scheduled messages, or returns "".
+// checkScheduled validates a user's list of scheduled messages. It returns a failure message or "".
 func (o *oracle) checkScheduled(c *entity.Call, resp *pb.ScheduledResponse) string {
 	t, listed := o.conversation(c.To), 0
 	after := c.Req.(*pb.ScheduledRequest).After
@@ -344,10 +346,11 @@ func (o *oracle) checkOverdue(now time.Time) string {
 	return ""
 }
 
-// markerPattern matches the mark that the driver adds to each text, so that it can be found in any row.
+// markerPattern matches the unique marker that the driver adds to each text, so that the text can be found
+// in any row.
 var markerPattern = regexp.MustCompile(`word\d+\n`)
 
-// readableMarkers returns the texts that somebody may still read or that are scheduled.
+// readableMarkers returns the markers of all messages that are still readable or scheduled.
 func (o *oracle) readableMarkers() map[string]bool {
 	if o.readableAt == o.w.check.commits && o.readable != nil {
 		return o.readable
@@ -378,7 +381,7 @@ func (o *oracle) readableMarkers() map[string]bool {
 	return all
 }
 
-// findDeletedMarker returns a text in m that nobody may read any more, or "".
+// findDeletedMarker returns a marker in m that belongs to deleted text, or "".
 func (o *oracle) findDeletedMarker(m proto.Message) string {
 	raw, err := proto.Marshal(m)
 	if err != nil {
@@ -392,8 +395,8 @@ func (o *oracle) findDeletedMarker(m proto.Message) string {
 	return ""
 }
 
-// targetScheduledMessage usually makes a call that changes or cancels a scheduled message refer to an existing
-// one, with its author as the caller.
+// targetScheduledMessage usually points a change or cancel call at an existing scheduled message, and
+// makes its author the caller.
 func (d *driver) targetScheduledMessage(method string, caller *entity.Caller) {
 	d.item = 0
 	if method != "Timers.ChangeScheduled" && method != "Timers.CancelScheduled" || d.oneIn(8) {
@@ -413,8 +416,7 @@ func (d *driver) targetScheduledMessage(method string, caller *entity.Caller) {
 	caller.Number = entity.UserNumber(caller.Tenant, caller.User)
 }
 
-// settleAndCheck waits until there is nothing left to do, lets a few seconds pass, and checks everything
-// that should have happened.
+// settleAndCheck runs to quiescence, advances time by a few seconds, and checks that no action is overdue.
 func (d *driver) settleAndCheck() {
 	w := d.w
 	w.settle()
@@ -425,14 +427,14 @@ func (d *driver) settleAndCheck() {
 		w.advance(time.Second)
 	}
 	if slices.ContainsFunc(w.check.durable.keys, func(key string) bool { return isDue(key, now) }) {
-		w.sweep() // A Step of the last tick may have set it, with a time in the past.
+		w.sweep() // A Step in the last tick may have set a timer in the past.
 		w.settle()
 	}
 	if w.failure != nil {
 		return
 	}
 	if problem := cmp.Or(w.check.oracle.checkOverdue(now), w.check.oracle.checkOrphanedCopies()); problem != "" {
-		w.fail("at rest: %s", problem)
+		w.fail("at quiescence: %s", problem)
 	}
 	d.compareTimerIndex(now)
 	d.findDeletedText(now)
@@ -461,7 +463,7 @@ var (
 	dueTable   = byte(proto.GetExtension((&pb.TimerIndex{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table).Number)
 )
 
-// isDue reports whether a key is that of a timer in the index which is due at a time.
+// isDue reports whether key is a timer index entry that is due at time now.
 func isDue(key string, now time.Time) bool {
 	if key[kindAt] != 0 || key[kindAt+1] != dueTable {
 		return false
@@ -480,7 +482,7 @@ func (d *driver) compareTimerIndex(now time.Time) {
 			at, _ := entity.Key(key[dueAt:]).TakeU64()
 			found[key[:2]+key[dueRefAt:]+fmt.Sprint(at)] = true
 			if isDue(key, now) {
-				d.w.fail("at rest: a timer that was due at %d has not fired: %q", at, key[dueRefAt:])
+				d.w.fail("at quiescence: a timer that was due at %d has not fired: %q", at, key[dueRefAt:])
 			}
 		case key[kindAt] != 0 && len(key) > tableAt && key[tableAt] == timerTable:
 			row := &pb.Timer{}
@@ -496,32 +498,32 @@ func (d *driver) compareTimerIndex(now time.Time) {
 	}{{found, timers, "a timer is missing in the index"}, {timers, found, "the index contains a timer that does not exist"}} {
 		for key := range pair.want {
 			if !pair.have[key] {
-				d.w.fail("at rest: %s: %q", pair.what, key)
+				d.w.fail("at quiescence: %s: %q", pair.what, key)
 			}
 		}
 	}
 }
 
-// findDeletedText searches every row for texts that nobody may read any more. All timers up to now have run.
+// findDeletedText searches every row for deleted text. All timers due by now must have run.
 func (d *driver) findDeletedText(now time.Time) {
 	readable := d.w.check.oracle.readableMarkers()
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
 		table, _ := d.w.reg.TableOf([]byte(key))
-		if table == "CaseCopy" { // A case keeps what was reported.
+		if table == "CaseCopy" { // A case retains reported content even after deletion.
 			continue
 		}
 		if table == "AdminLogRow" {
 			row := &pb.AdminLogRow{}
-			_ = row.UnmarshalVT(durable.rows[key]) // A row that is invalid fails another check.
+			_ = row.UnmarshalVT(durable.rows[key]) // Another check reports invalid rows.
 			if problem := d.w.check.oracle.conversation(entity.RefOfKey([]byte(key))).checkAdminLog(now, row.Act); problem != "" {
-				d.w.fail("at rest: %s", problem)
+				d.w.fail("at quiescence: %s", problem)
 			}
 			continue
 		}
 		for _, text := range markerPattern.FindAll(durable.rows[key], -1) {
 			if !readable[string(text)] {
-				d.w.fail("at rest: row %x contains %q, which nobody may read any more", key, text)
+				d.w.fail("at quiescence: row %x contains deleted text %q", key, text)
 				return
 			}
 		}

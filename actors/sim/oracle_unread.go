@@ -11,9 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle counts unread messages by their definition: all messages after the last one that
-// the user has read or sent, or that was sent before they joined. Every reply with a count is
-// compared with the result.
+// The oracle recomputes unread counts from scratch and compares them with every reply. A message is unread
+// if it was sent after the user joined and after the last message that the user read or sent.
 
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
@@ -38,8 +37,9 @@ func (s *messageModel) mentions(user string) bool {
 	return s.content != nil && s.replyToAuthor == user && user != s.by && slices.Contains(s.mentionable, user)
 }
 
-// observeMentions returns a function that learns who had not blocked the author of a new or edited message, of
-// the people whom it names. Their answers may be some milliseconds old, so these count.
+// observeMentions returns a function that records which users a new or edited message can mention,
+// excluding users who have blocked its author. It relies on the Step's ask replies, because they may be
+// slightly older than the oracle's state.
 func (o *oracle) observeMentions(e *entity.Event, env entity.Env) func() {
 	var seq uint64
 	switch body := e.Body.(type) {
@@ -111,8 +111,9 @@ func (t *conversationModel) expire(from, through uint64) {
 	}
 }
 
-// allExpired reports whether everything after one seq and up to another has expired, as far as a user
-// may read it. When they clear a direct conversation, what only the other person can read stays.
+// allExpired reports whether every event in (after, through] that the user may read has expired. Other
+// events are ignored, because clearing a direct conversation keeps events that only the other user can
+// read.
 func (t *conversationModel) allExpired(user string, after, through uint64) bool {
 	for seq := after + 1; seq <= through; seq++ {
 		if !t.expired[seq] && t.mayRead(user, seq) {
@@ -125,7 +126,7 @@ func (t *conversationModel) allExpired(user string, after, through uint64) bool 
 // newest returns the last message that a user may read, or 0 if there is none.
 func (t *conversationModel) newest(user string) (last uint64) {
 	if t.hasPosts() && !t.isMember(user) {
-		return 0 // A former follower has to ask for each post, like any stranger (291).
+		return 0 // A former follower must fetch each post like any non-member (decision 291).
 	}
 	for seq := range t.messages {
 		if t.mayRead(user, seq) && !t.needsStub(seq) {
@@ -135,8 +136,8 @@ func (t *conversationModel) newest(user string) (last uint64) {
 	return last
 }
 
-// checkDialogState describes the error in a conversation's state that was returned to a user, or
-// returns "".
+// checkDialogState validates a dialog state that was returned to a user. It returns a failure message or
+// "".
 func (o *oracle) checkDialogState(t *conversationModel, user string, s *pb.DialogState) string {
 	var unread, mentions uint32
 	if t.isMember(user) {
@@ -159,7 +160,7 @@ func (o *oracle) checkDialogState(t *conversationModel, user string, s *pb.Dialo
 	return ""
 }
 
-// checkDialogList describes the error in a list of dialogs, or returns "".
+// checkDialogList validates a list of dialogs. It returns a failure message or "".
 func (o *oracle) checkDialogList(c *entity.Call, list *pb.ListDialogsResponse) string {
 	req := c.Req.(*pb.ListDialogsRequest)
 	unread := uint64(0)
@@ -191,8 +192,7 @@ func (o *oracle) checkDialogList(c *entity.Call, list *pb.ListDialogsResponse) s
 	return ""
 }
 
-// checkReaders describes the error in the list of users who have read a message, or returns
-// "".
+// checkReaders validates the list of a message's readers. It returns a failure message or "".
 func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
 	t, seq := o.conversation(c.To), c.Req.(*pb.ReadersRequest).Seq
 	if t.messages[seq].by != c.Caller.User {
@@ -200,7 +200,7 @@ func (o *oracle) checkReaders(c *entity.Call, resp *pb.ReadersResponse) string {
 	}
 	listed := map[string]bool{c.Caller.User: true}
 	for _, user := range resp.Read {
-		// Who has closed their side of a direct conversation is still listed.
+		// A user who has closed their side of a direct conversation is still listed.
 		if listed[user] || !t.isMember(user) && t.direct.people == nil || t.read[user] < seq || t.direct.waits == user || t.privacy.discreet[user] {
 			return user + " is listed, but has not read the message, or is discreet"
 		}
@@ -223,9 +223,8 @@ type tenantUser struct {
 	user   string
 }
 
-// observeReadMarkers learns the read positions of a channel's members from the rows of a Step. Events of
-// a channel do not name their author, so they do not show that the author has read the earlier
-// messages.
+// observeReadMarkers returns a function that records channel members' read positions from a Step's rows.
+// Sending a message advances the author's position, but channel events do not identify their author.
 func (o *oracle) observeReadMarkers(ref entity.Ref, writes []entity.Write) func() {
 	read, numbers := map[uint32]uint64{}, map[string]uint32{}
 	for _, w := range writes {

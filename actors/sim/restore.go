@@ -12,7 +12,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A backup is a copy of the disk, with what the checks knew at that moment.
+// backup is a snapshot of the disk and of the checker's state.
 type backup struct {
 	disk      *vfs.MemFS
 	rows      *Model
@@ -20,13 +20,13 @@ type backup struct {
 	consumers []fakeConsumer
 }
 
-// An erasure is a line of the list beside the backups. A restore does not change that list.
+// erasure is an entry in the erasure list, which is stored next to the backups and survives a restore.
 type erasure struct {
 	tenant entity.Tenant
 	*pb.RecordErasureRequest
 }
 
-// backUp copies what is durable now. Tells may be on their way, and an erasure may be half done.
+// backUp snapshots the durable state, which may include undelivered tells and unfinished erasures.
 func (w *world) backUp() *backup {
 	w.trace("backup")
 	b := &backup{disk: w.disk.CrashClone(vfs.CrashCloneCfg{}), rows: w.check.durable.Clone(), logs: w.check.oracle.heads()}
@@ -38,8 +38,7 @@ func (w *world) backUp() *backup {
 	return b
 }
 
-// restore starts the node on a backup, and erases everybody on the list again, as a server does
-// before it serves.
+// restore starts the node from a backup and replays the erasure list, as a real server does at startup.
 func (d *driver) restore(b *backup) error {
 	w, c := d.w, d.w.check
 	w.trace("restore")

@@ -1,6 +1,6 @@
-// Package sim runs the server without a network, a real clock or threads. Scripts show what
-// features do. A crash simulation runs the real host on the real storage and cuts the power.
-// All random choices depend on a seed.
+// Package sim runs the server deterministically, without a network, a real clock or threads. [RunScripts]
+// runs data-driven feature tests. [Crash] runs the real host and storage under random calls and injected
+// faults, and checks the results against an oracle. Every run is reproducible from its seed.
 package sim
 
 import (
@@ -27,9 +27,8 @@ import (
 	"kith/actors/policy"
 )
 
-// RunScripts runs every file that matches glob as a dialogue with a new server, and compares
-// the server's answers with those in the file. With -rewrite it writes the new answers into
-// the file instead. An example:
+// RunScripts runs each file that matches glob against a new server, and compares the output with the
+// expected output in the file. With -rewrite, it updates the file instead. For example:
 //
 //	alice/phone Messages.Send req=1
 //	conversation_id: $team content{text{text:"hello"}}
@@ -37,34 +36,37 @@ import (
 //	ok seq:3 at:4s
 //	event $team/3 MessageSent by:alice content:{text:{text:"hello"}} → alice bob
 //
-// The first line is the caller, their device (phone if it is omitted) and the method. Below it
-// is the request as prototext, in which <N*text> means N times the text, and $name means a
-// number. The device "key" is a server key, and "app/key" one that acts as the tenant. With the device
-// "server" the server calls in that person's name, and as "app/server" in nobody's, so the method may be internal. Arguments:
+// The first line names the caller, the device (phone by default) and the method. The request follows as
+// prototext, where <N*text> repeats text N times and $name expands to a saved value. Some callers are
+// special:
 //
-//	req=ID        the request id
-//	as=NAME       $NAME stands for the conversation_id, token or ref of the reply
-//	              from now on
-//	hold          delays the tells of this call until the next call without hold
-//	unknown=FIELD adds an unknown field to the message in a field
+//	USER/key     a server key acting as USER
+//	app/key      a server key acting as the tenant
+//	USER/server  the server acting as USER; allows internal methods
+//	app/server   the server acting without a user; allows internal methods
 //
-// The answer contains the queries that the call needs answers to, then the reply, then
-// everything that others receive: events with their recipients, tells, and tasks. A tell is
-// delivered at once; its outcome is printed below it.
+// A call accepts these arguments:
 //
-// Every call takes a second. Other directives:
+//	req=ID         sets the request ID
+//	as=NAME        saves the reply's conversation_id, token or ref as $NAME
+//	hold           delays this call's tells until the next call without hold
+//	unknown=FIELD  adds an unknown field to the message in FIELD
 //
-//	advance 48h               time passes, and timers fire
-//	policy baba max_invites=2 sets the tenant's profile and changes some keys
-//	assistants ask            the tenant has the assistant "assistant~ask" until the next policy
-//	sweep ann                 what happens to a user when the server starts with that policy
-//	tenant 2                  the tenant of the callers below
-//	replay bob $team after=3  what bob's device receives after it has missed events
-//	inside ann bob            who is in every room from now on
-//	outside Webhooks.Check    the reply of a server outside from now on; it is below the line
+// The output lists the call's asks, its reply, its events and signals with their recipients, and its
+// tells. Each tell is delivered immediately, and its outcome is printed below it.
 //
-// Each call runs on an entity with cached rows and on one without. Their outcomes must be
-// equal.
+// Each call advances the clock by one second. The other directives are:
+//
+//	advance 48h                advances the clock and fires timers
+//	policy baba max_invites=2  sets the tenant's profile and overrides keys
+//	assistants ask             defines "assistant~ask" until the next policy directive
+//	sweep ann                  sweeps a user, as a server does after a policy change
+//	tenant 2                   sets the tenant for later calls
+//	replay bob $team after=3   prints the events that bob's device would recover
+//	inside ann bob             sets the occupants of every room
+//	outside Webhooks.Check     sets an external service's reply, given on the next lines
+//
+// Each command runs twice, with a warm and a cold cache, and the outcomes must match.
 func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 	reg, err := entity.New(features...)
 	if err != nil {
@@ -79,7 +81,7 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 			s := NewServer(reg)
 			t.Cleanup(func() {
 				if t.Failed() {
-					t.Log("if the new answers are right, accept them: go test ./test/features -run TestScripts -rewrite")
+					t.Log("if the new output is correct, accept it with: go test ./test/features -run TestScripts -rewrite")
 				}
 			})
 			datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
@@ -96,8 +98,7 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 	}
 }
 
-// A Server runs scripts on a Model. It runs one call after the other, and everything is
-// durable at once.
+// Server runs calls sequentially on a Model. Every write is immediately durable.
 type Server struct {
 	reg             *entity.Registry
 	rows            *Model
@@ -118,29 +119,29 @@ type Server struct {
 	Ahead time.Duration
 	// Restored is when the store was restored, in Unix seconds.
 	Restored int64
-	// Mutant activates a deliberate bug in its Steps.
+	// Mutant activates a deliberate bug in the server's Steps.
 	Mutant mutant.Switch
 	// OnEvent, if it is set, receives every event and every signal.
 	OnEvent func(*entity.Event)
 	// Online, if it is set, reports whether a user is connected.
 	Online func(entity.Ref) bool
-	// Occupants has those who are in rooms.
+	// Occupants lists the users in each room.
 	Occupants RoomOccupants
-	// QueryRows, if it is set, is what queries read instead of Rows. Meanwhile a tell that is refused as
-	// overloaded waits, with all later ones, and is repeated after the next call.
+	// QueryRows, if set, replaces Rows for queries. While it is set, a tell rejected as overloaded blocks
+	// the queue and is retried after the next call.
 	QueryRows entity.Reader
 }
 
-// scriptEpoch is the time at which scripts begin. Times in answers are relative to it.
+// scriptEpoch is the start time of every script. Times in the output are relative to it.
 var scriptEpoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// callDuration is the duration of a call.
+// callDuration is how far each call advances the clock.
 const callDuration = time.Second
 
 // SetPolicy sets the policy of all tenants from now on.
 func (s *Server) SetPolicy(p policy.Policy) { s.policy = &p }
 
-// NewServer returns a Server without rows. Its tenant is 1 and has the profile dev.
+// NewServer returns an empty Server that uses tenant 1 and the dev profile.
 func NewServer(reg *entity.Registry) *Server {
 	pol, ok := policy.Profile("dev")
 	if !ok {
@@ -153,13 +154,13 @@ func NewServer(reg *entity.Registry) *Server {
 	}
 }
 
-// Now returns the time of the server.
+// Now returns the server's simulated time.
 func (s *Server) Now() time.Time { return s.now }
 
 // Rows returns the stored rows.
 func (s *Server) Rows() *Model { return s.rows }
 
-// WithView calls look with a View of somebody's own entity.
+// WithView calls look with a View of the caller's user entity.
 func (s *Server) WithView(who entity.Caller, look func(v *entity.View)) entity.Outcome {
 	return s.reg.WithView(s.rows, who, s.env(), look)
 }
@@ -200,7 +201,7 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 	case d.Cmd == "outside":
 		m := s.reg.ByName(d.CmdArgs[0].Key)
 		if m == nil {
-			return "", fmt.Errorf("there is no method %s", d.CmdArgs[0].Key)
+			return "", fmt.Errorf("unknown method %s", d.CmdArgs[0].Key)
 		}
 		s.externalReplies[m] = m.NewReply()
 		err = s.parse(d, s.externalReplies[m])
@@ -233,7 +234,7 @@ func (s *Server) RerunTimers() (err error) {
 	return err
 }
 
-// SetExternalReply makes a server outside give this reply to a method from now on.
+// SetExternalReply sets the reply that an external service returns for a method.
 func (s *Server) SetExternalReply(method string, reply proto.Message) {
 	s.externalReplies[s.reg.ByName(method)] = reply
 }
@@ -266,7 +267,7 @@ func (s *Server) fireTimers() error {
 	}
 }
 
-// due returns the timer that has been due for the longest time.
+// due returns the earliest timer that is due.
 func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 	for shard := range uint16(entity.Shards) {
 		_, err = entity.DueTimers(s.rows, shard, s.now, func(d entity.DueTimer) bool {
@@ -286,7 +287,7 @@ func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 func (s *Server) setPolicy(profile string, keys []datadriven.CmdArg) error {
 	p, ok := policy.Profile(profile)
 	if !ok {
-		return fmt.Errorf("there is no profile %s", profile)
+		return fmt.Errorf("unknown profile %s", profile)
 	}
 	for _, key := range keys {
 		k := policy.KeyOf(key.Key)
@@ -303,7 +304,7 @@ func (s *Server) setPolicy(profile string, keys []datadriven.CmdArg) error {
 	return nil
 }
 
-// policyValue parses a value of the same type as another.
+// policyValue parses text as a value of the same type as like.
 func policyValue(like any, text string) (any, error) {
 	switch like.(type) {
 	case int:
@@ -340,7 +341,7 @@ func (s *Server) caller(name string) entity.Caller {
 func (s *Server) call(d *datadriven.TestData) error {
 	m := s.reg.ByName(d.CmdArgs[0].Key)
 	if m == nil {
-		return fmt.Errorf("there is no method %s", d.CmdArgs[0].Key)
+		return fmt.Errorf("unknown method %s", d.CmdArgs[0].Key)
 	}
 	req := m.New()
 	if err := s.parse(d, req); err != nil {
@@ -372,8 +373,8 @@ func (s *Server) call(d *datadriven.TestData) error {
 	return s.fireTimers()
 }
 
-// newCall creates a call as the gateway does. Methods that only entities and the gateway may
-// call are called on the caller's own entity.
+// newCall creates a call as the gateway would. Internal user methods are addressed to the caller's own
+// entity.
 func (s *Server) newCall(m *entity.Method, caller entity.Caller, req proto.Message) (*entity.Call, *entity.Error) {
 	if m.Internal && m.On == pb.Kind_NAME || caller.Device == "server" || caller == (entity.Caller{Tenant: s.tenant}) {
 		return s.reg.NewInternalCall(caller, req)
@@ -395,7 +396,7 @@ func (s *Server) parse(d *datadriven.TestData, req proto.Message) error {
 	text := variablePattern.ReplaceAllStringFunc(expandRepeats(d.Input), func(name string) string {
 		value, ok := s.names[name]
 		if !ok {
-			unknown = fmt.Errorf("there is no name %s", name)
+			unknown = fmt.Errorf("undefined name %s", name)
 		}
 		return value
 	})
@@ -457,7 +458,7 @@ func (s *Server) registerUser(user string) {
 	s.print.users[n] = user
 }
 
-// bindName gives the conversation, the token or the file in a reply the name that the script has chosen.
+// bindName saves the conversation ID, token or file ref in a reply under the name in the as argument.
 func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	name, ok := d.Arg("as")
 	if r, has := reply.(interface{ GetConversationId() uint64 }); ok && has {
@@ -500,8 +501,7 @@ func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
 	return s.step(c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.env()) })
 }
 
-// step runs a step. It repeats the step each time that the queries of the step have been
-// answered.
+// step runs a Step to completion, answering its asks and rerunning it as needed.
 func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
 	s.answers = entity.Answers{}
 	for {
@@ -517,8 +517,7 @@ func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 	}
 }
 
-// answer answers the queries of a step. A server outside answers only if the script has
-// defined its reply.
+// answer resolves a Step's asks. An external ask fails unless the script has defined its reply.
 func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 	var inside []*entity.PendingAsk
 	for _, q := range questions {
@@ -535,8 +534,8 @@ func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 
 func (s *Server) queryRows() entity.Reader { return cmp.Or[entity.Reader](s.QueryRows, s.rows) }
 
-// stepOnce runs the same step with and without cached rows, and stores the rows written by the
-// first one.
+// stepOnce runs a Step with a warm and a cold cache, checks that the outcomes match, and commits the warm
+// run's writes.
 func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
 	warm := s.memories[ref]
 	if warm == nil {
@@ -570,8 +569,8 @@ func (s *Server) memory(ref entity.Ref) *entity.Memory {
 	return m
 }
 
-// sameRows compares written rows except for ranges. When and what a sweep deletes may depend
-// on the cached rows.
+// sameRows compares two lists of writes. It ignores range deletions, because sweeps may depend on the
+// cache.
 func sameRows(a, b []entity.Write) bool {
 	rows := func(writes []entity.Write) (all []byte) {
 		for _, w := range writes {
@@ -584,7 +583,7 @@ func sameRows(a, b []entity.Write) bool {
 	return bytes.Equal(rows(a), rows(b))
 }
 
-// commit sets the next revision in rows and stores them.
+// commit stamps the writes with the next revision and stores them.
 func (s *Server) commit(writes []entity.Write) {
 	s.revision++
 	for i := range writes {
@@ -623,7 +622,7 @@ const replayLimit = 1000
 // replay prints what a device receives after it has missed events.
 func (s *Server) replay(d *datadriven.TestData) error {
 	if len(d.CmdArgs) < 2 {
-		return fmt.Errorf("the usage is: replay USER LOG [after=SEQ]")
+		return fmt.Errorf("usage: replay USER LOG [after=SEQ]")
 	}
 	viewer := s.caller(d.CmdArgs[0].Key)
 	ref := entity.User(s.tenant, d.CmdArgs[1].Key)

@@ -25,8 +25,8 @@ import (
 type Soak struct {
 	Seed       uint64
 	Policy     policy.Policy
-	PerDay     int    // calls in a day
-	MessageTTL uint32 // how long every conversation keeps its messages, in seconds; 0: for ever
+	PerDay     int    // calls per day
+	MessageTTL uint32 // in seconds, for every conversation; zero means no expiry
 
 	// StatsDays lists days in ascending order. After each of them the node is restarted and its
 	// stored rows are counted. The simulation ends with the last one.
@@ -36,15 +36,16 @@ type Soak struct {
 // StoreStats describes the size of a store on one day.
 type StoreStats struct {
 	Day    int
-	Tables map[string]RowStats // by name; the events of logs by class
+	Tables map[string]RowStats // by table name; log events are split by class
 	All    RowStats
-	Disk   int64 // bytes of the store's files
+	Disk   int64 // total file size in bytes
 }
 
 // RowStats is a number of rows and the total size of their keys and values.
 type RowStats struct{ Rows, Bytes int }
 
-// Run runs the simulation. It returns the counts, and how often each method succeeded.
+// Run runs the simulation. It returns the store statistics for each of StatsDays, and the call counts by
+// method.
 func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCounts, error) {
 	reg, err := entity.New(features...)
 	if err != nil {
@@ -72,7 +73,6 @@ func (s Soak) Run(features ...entity.Feature) ([]StoreStats, map[string]CallCoun
 	return all, t.tally, errors.Join(t.world.failure, t.world.db.Close())
 }
 
-// soakUsers are the users of a Soak.
 var soakUsers = []string{"ada", "ben", "cleo", "dora", "emil", "fay", "gus", "hal"}
 
 // A soakRun is a Soak in progress.
@@ -83,7 +83,7 @@ type soakRun struct {
 	tally         map[string]CallCounts
 	conversations []*soakConversation
 	calls         int
-	expiries      map[string]time.Time // of the rows that were there a day ago: see checkRetention
+	expiries      map[string]time.Time // expiry times of the previous day's rows; see checkRetention
 }
 
 // A soakConversation is a conversation with its recent messages.
@@ -95,28 +95,26 @@ type soakConversation struct {
 	recent  []recentMessage // the latest messages that still exist
 }
 
-// A recentMessage is a recent message.
 type recentMessage struct {
 	seq uint64
 	by  string
 	at  time.Time
 }
 
-// memorable is how many recent messages of a conversation are used, and fresh is their maximum
-// age.
+// Random actions target only a conversation's most recent messages, within these limits.
 const (
 	maxRecentMessages = 30
 	maxRecentAge      = 36 * time.Hour
 )
 
-// createConversations creates the conversations.
+// createConversations creates two groups, two direct conversations and a channel.
 func (t *soakRun) createConversations() {
 	for i, user := range soakUsers[:2] {
 		made := t.call(user, "Groups.Create", &pb.CreateGroupRequest{Name: "group", JoinRule: pb.JoinRule_OPEN})
 		t.addConversation(&soakConversation{id: made.(*pb.CreateGroupResponse).ConversationId, members: []string{user}})
 		other := soakUsers[(i+1)%len(soakUsers)]
 		opened := t.call(user, "Directs.Open", &pb.OpenDirectRequest{UserId: other})
-		t.call(other, "Directs.Open", &pb.OpenDirectRequest{UserId: user}) // Otherwise they would have to accept a request.
+		t.call(other, "Directs.Open", &pb.OpenDirectRequest{UserId: user}) // Opening from both sides avoids a pending request.
 		t.addConversation(&soakConversation{id: opened.(*pb.OpenDirectResponse).ConversationId, members: []string{user, other}, fixed: true})
 	}
 	made := t.call("hal", "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true})
@@ -139,7 +137,7 @@ func (t *soakRun) addConversation(p *soakConversation) {
 
 // runDay simulates one day. Timers are checked after each call and at least every half hour.
 func (t *soakRun) runDay() {
-	for _, user := range soakUsers { // Otherwise some would be away for so long that they are erased.
+	for _, user := range soakUsers { // Connect daily, so that no account is erased for inactivity.
 		t.call(user, "Devices.Connect", &pb.ConnectDeviceRequest{Os: "linux"})
 	}
 	const looks = 48
@@ -155,7 +153,7 @@ func (t *soakRun) runDay() {
 	t.checkRetention()
 }
 
-// call calls a method for a user and returns the reply, or nil if the call was refused.
+// call calls a method as user and returns the reply, or nil if the call was rejected.
 func (t *soakRun) call(user, method string, req proto.Message) (reply proto.Message) {
 	t.calls++
 	tenant, _ := t.world.core.Tenant("town")
@@ -164,7 +162,7 @@ func (t *soakRun) call(user, method string, req proto.Message) (reply proto.Mess
 		req.ProtoReflect().Set(fd, protoreflect.ValueOfString(fmt.Sprint("r", t.calls)))
 	}
 	call := &entity.Call{Method: t.reg.ByName(method), To: caller.Ref(), Caller: caller, Req: req}
-	if !call.Method.Internal { // Otherwise the gateway creates the call.
+	if !call.Method.Internal { // NewCall does not accept internal methods.
 		var refused *entity.Error
 		if call, refused = t.reg.NewCall(call.Method, caller, req); refused != nil {
 			t.world.fail("%s: %s", method, refused.Msg)
@@ -218,11 +216,11 @@ func (t *soakRun) randomContent() *pb.Content {
 	return pb.TextContent(fmt.Sprintf("what is said in call %d", t.calls))
 }
 
-// A soakAction is an action of a user and its probability in percent.
+// soakAction is a user action with its relative frequency.
 type soakAction struct {
 	percent    int
 	do         func(t *soakRun, p *soakConversation, user string, seq uint64) // seq is the seq of a recent message
-	authorOnly bool                                                           // only the author of the message does it
+	authorOnly bool                                                           // run as the message's author
 }
 
 var soakActions = []soakAction{
@@ -335,7 +333,8 @@ func (t *soakRun) collectStats(day int) StoreStats {
 		w.fail("close the store: %w", err)
 		return c
 	}
-	// A second time, so that the log is in a table. While the store is open, a compaction may have both its input and its output.
+	// Reopen the store to flush the WAL, and close it before measuring, because a running compaction would
+	// count twice.
 	if err := errors.Join(w.start(), w.db.Close()); err != nil {
 		w.fail("open and close the store: %w", err)
 		return c

@@ -14,16 +14,16 @@ import (
 	"kith/actors/policy"
 )
 
-// graceHours is how much longer than promised data may stay: everything is swept within an hour.
+// graceHours is how long data may outlive its retention period. It allows for the hourly sweep.
 const graceHours = 1.5
 
-// checkRetention checks once a day that the store has nothing that should have been deleted, and that nothing
-// was deleted too early.
+// checkRetention runs daily, and checks that no row has outlived its retention period or was deleted
+// early.
 func (t *soakRun) checkRetention() {
 	w := t.world
 	now, ends := w.core.Now(), map[string]time.Time{}
 	view := w.db.Snapshot()
-	last := "" // the last event of the log that is being read
+	last := "" // key of the previous event row
 	err := view.Scan(nil, nil, false, func(key, val []byte) bool {
 		table, err := t.reg.TableOf(key)
 		if err != nil {
@@ -39,7 +39,7 @@ func (t *soakRun) checkRetention() {
 			t.checkNotOverdue(string(key), end, now)
 			return true
 		}
-		// The last event of a log has its position, so it stays until the next one.
+		// A log's last event stores the log's position, so it is kept until the next event.
 		if at, _ := entity.TimeOf(key, val); last != "" && entity.RefOfKey(key) == entity.RefOfKey([]byte(last)) && now.Sub(at).Hours() > graceHours {
 			t.checkNotOverdue(last, ends[last], now)
 		}
@@ -63,8 +63,8 @@ func (t *soakRun) checkNotOverdue(key string, end, now time.Time) {
 	}
 }
 
-// rowExpiry returns when a row has to be deleted; zero: not before a person does it. Rows of other tables
-// are not limited.
+// rowExpiry returns the time at which a row must be deleted, or zero if only a user can delete it. limited
+// is false if the row has no time-based retention rule.
 func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limited bool) {
 	pol := &t.soak.Policy
 	switch table {
@@ -85,7 +85,7 @@ func (t *soakRun) rowExpiry(table string, key, val []byte) (end time.Time, limit
 		}
 		return at.Add(life), true
 	case "StoredReply":
-		const hourAt = 16 // after the address of the entity and the number of the table
+		const hourAt = 16 // skips the entity prefix and the table number
 		return time.Unix(int64(binary.BigEndian.Uint32(key[hourAt:])+1)*8*3600, 0).Add(entity.RequestWindow.Of(pol)), true
 	}
 	row, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName("kith.v1." + table))

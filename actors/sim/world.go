@@ -18,8 +18,8 @@ import (
 	"kith/storage"
 )
 
-// A world is one node in one thread: the real host on the real storage, with a disk that can
-// lose everything that was not synced. The seed decides what runs next.
+// world simulates one node on a single thread. It runs the real host and storage on a disk that can lose
+// unsynced data. The seed determines all scheduling.
 type world struct {
 	rng      *rand.Rand
 	reg      *entity.Registry
@@ -32,21 +32,21 @@ type world struct {
 	core *host.Core
 
 	clocks
-	queues  []*mailbox // mailboxes with jobs, in the order in which they received their first one
+	queues  []*mailbox // non-empty mailboxes, in the order in which they became non-empty
 	queries []func()
 	timers  []*timer
 	group   *host.Group // the group that is being committed; nil if there is none
 	atSync  func()      // called during the fsync of a commit
 
 	consumers []*fakeConsumer
-	lastRun   bool // the node's last run, in which it has all of them
+	lastRun   bool // the final run, which enables all consumers
 	erasures  []erasure
 
-	cluster *Cluster // nil: it is a single server; otherwise db and core are those of the last leader
-	check   *checker // nil: without checks
+	cluster *Cluster // nil for a single server; if set, db and core belong to the latest leader
+	check   *checker // nil disables checks
 	tally   map[string]CallCounts
 	tables  map[string]int
-	failure error // the first failure; what happens after it does not count
+	failure error // the first failure; later failures are ignored
 }
 
 // A mailbox holds the jobs of one activation.
@@ -60,8 +60,7 @@ type timer struct {
 	f  func()
 }
 
-// tenants returns the tenants of every world. There are two, so that mixing them up would be
-// noticed.
+// tenants returns the policies of the simulated tenants. There are two, to detect leaks between tenants.
 func tenants() map[string]*policy.Policy {
 	all := map[string]*policy.Policy{}
 	for name, profile := range map[string]string{"east": "chatters", "west": "kaliu"} {
@@ -130,13 +129,13 @@ func (w *world) start() error {
 	return errors.Join(err, w.onRestart())
 }
 
-// config describes the next run of a node.
+// config returns the host configuration for the node's next run.
 func (w *world) config(db *storage.DB) host.Config {
 	config := host.Config{
 		Registry: w.reg, Storage: db, Clock: w, Scheduler: w,
 		Log: slog.New(slog.DiscardHandler), Tenants: w.policies, Fatal: w.fatal,
 		IdleAfter: time.Minute, Mutant: mutant.Activate(w.mutant), Resolver: w, Rooms: defaultOccupants, Consumers: w.startConsumers(),
-		MaxTellsPerCaller: 3, // So that it is reached.
+		MaxTellsPerCaller: 3, // Low enough to trigger backpressure.
 	}
 	if w.check != nil {
 		config.Listener, config.Observe, config.Answered = w.check, w.check.observe, w.check.checkAskReplies
@@ -151,7 +150,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// count counts the result of a call.
+// count adds a call's result to the tally.
 func (w *world) count(c *entity.Call, refused *entity.Error) {
 	if w.tally == nil {
 		return
@@ -216,8 +215,8 @@ func (w *world) After(d time.Duration, f func()) (stop func() bool) {
 	}
 }
 
-// Answer simulates what answers from outside: the server of a tenant that checks messages, and the
-// list of erased people. It agrees at once, too late or never. Sometimes it fails.
+// Answer simulates external responders: a tenant's message-checking backend and the erasure list. It
+// usually succeeds immediately, but sometimes fails, responds too late or never responds.
 func (w *world) Answer(q *entity.PendingAsk, done func()) {
 	answer := func() {
 		if req, ok := q.Req.(*pb.RecordErasureRequest); ok {
@@ -238,7 +237,7 @@ func (w *world) Answer(q *entity.PendingAsk, done func()) {
 	}
 }
 
-// runNextJob runs the next job of a random entity. Tells and timers may arrive late and twice.
+// runNextJob runs the next job of a random entity. Tells and timers may be delayed or duplicated.
 func (w *world) runNextJob() {
 	i := w.rng.IntN(len(w.queues))
 	m := w.queues[i]
@@ -253,7 +252,7 @@ func (w *world) runNextJob() {
 	m.activation.Run(j)
 }
 
-// take begins a commit. Steps continue until sync ends it.
+// take starts a group commit. Steps keep running until sync completes the commit.
 func (w *world) take() {
 	if w.group = w.core.Take(); w.group != nil && w.check != nil {
 		w.check.onTake()
@@ -274,14 +273,15 @@ func (w *world) sync() {
 	w.core.Release(g)
 }
 
-// query runs the query that has waited for the longest time.
+// query runs the oldest pending query.
 func (w *world) query() {
 	f := w.queries[0]
 	w.queries = w.queries[1:]
 	f()
 }
 
-// anyReplica returns a node that a client may read from, and the last event of each log that it has published.
+// anyReplica returns a replica that a client could read from, and the last seq that it has published for
+// each log.
 func (w *world) anyReplica() (*host.Replica, map[entity.Ref]uint64) {
 	if w.cluster == nil {
 		return w.core.Replica, w.check.heads
@@ -290,14 +290,14 @@ func (w *world) anyReplica() (*host.Replica, map[entity.Ref]uint64) {
 	return n.Replica, n.heads
 }
 
-// advance lets time pass, and runs the timers that are due by then.
+// advance moves simulated time forward by d and runs the timers that are due.
 func (w *world) advance(d time.Duration) {
 	w.clocks.advance(d)
 	due := w.timers
 	w.timers = nil
 	for _, t := range due {
 		switch {
-		case t.f == nil: // It was stopped by an earlier one.
+		case t.f == nil: // Stopped by an earlier timer.
 		case t.at <= w.elapsed:
 			t.f()
 		default:
@@ -306,8 +306,8 @@ func (w *world) advance(d time.Duration) {
 	}
 }
 
-// crash cuts the power and restarts the node. Some of the data that was not synced is lost.
-// With midSync, the power fails during the sync of a commit.
+// crash cuts the power and restarts the node, losing some unsynced data. If midSync is true, the power
+// fails during a commit's fsync.
 func (w *world) crash(midSync bool) error {
 	if w.cluster != nil {
 		w.cluster.machines.CutAllPower()

@@ -3,7 +3,7 @@
 // follows DESIRE (arXiv 2008.01621); testdata/words.json has test vectors for apps.
 //
 // Both phones generate a new X25519 key for each connection, so their transmissions are unlinkable.
-// From the shared secret they derive the token, and a proof with which they recognise each other
+// From the shared secret they derive the token, and a proof with which they recognize each other
 // five minutes later. gateway/client/phone is the reference client.
 package meeting
 
@@ -17,43 +17,47 @@ import (
 	"time"
 )
 
-// A Part is six hours, counted from the beginning of Unix time. The server learns no finer time of a meeting.
+// Part identifies a 6-hour period, numbered from the Unix epoch. The server learns the time of an
+// encounter only to this precision.
 type Part uint32
 
 // PartLength is the length of a Part.
 const PartLength = 6 * time.Hour
 
-// PartOf returns the part in which a time lies.
+// PartOf returns the Part that contains t.
 func PartOf(t time.Time) Part { return Part(t.Unix() / int64(PartLength/time.Second)) }
 
-// Start returns the first moment of the part.
+// Start returns the start of the period, inclusive.
 func (p Part) Start() time.Time { return time.Unix(int64(p)*int64(PartLength/time.Second), 0) }
 
-// End returns the first moment after the part.
+// End returns the end of the period, exclusive.
 func (p Part) End() time.Time { return p.Start().Add(PartLength) }
 
 const (
 	// WordBytes is the length of a Word.
 	WordBytes = 16
-	// MaxWords bounds the words that a phone keeps of one part. Servers usually accept no more.
+	// MaxWords limits the tokens that a phone stores per Part. It matches the usual server limit.
 	MaxWords = 24
 )
 
-// A Word is known to two phones that have met, and to nobody who has listened.
+// Word is a secret token shared by two phones that have met. An eavesdropper cannot derive it.
 type Word [WordBytes]byte
 
-// Point returns the number of the meeting point at which the server compares a word. A part has 64 of them.
+// Point returns the ID of the meeting point where the server matches this token. Each Part has 64 meeting
+// points.
 func (w Word) Point(p Part) uint64 { return uint64(p)<<6 | uint64(w[0]>>2) }
 
-// DeriveWord returns the word of a connection, and the proof with which the phones recognise each other again.
+// DeriveWord derives a connection's token, and the proof that the phones use to recognize each other
+// later, with X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869). It fails if theirs is not a valid 32-byte
+// public key.
 func DeriveWord(mine *ecdh.PrivateKey, theirs []byte, p Part) (word, again Word, err error) {
 	other, err := ecdh.X25519().NewPublicKey(theirs)
 	if err != nil {
-		return word, again, fmt.Errorf("read the other phone's key: %w", err)
+		return word, again, fmt.Errorf("parse the other phone's public key: %w", err)
 	}
-	secret, err := mine.ECDH(other) // It fails for keys with which everybody knows the secret.
+	secret, err := mine.ECDH(other) // Rejects low-order points, which yield a predictable secret.
 	if err != nil {
-		return word, again, fmt.Errorf("agree on a secret: %w", err)
+		return word, again, fmt.Errorf("compute the shared secret: %w", err)
 	}
 	smaller, larger := mine.PublicKey().Bytes(), theirs
 	if bytes.Compare(smaller, larger) > 0 {
@@ -61,7 +65,7 @@ func DeriveWord(mine *ecdh.PrivateKey, theirs []byte, p Part) (word, again Word,
 	}
 	derive := func(what string) Word {
 		info := binary.BigEndian.AppendUint32(fmt.Appendf(nil, "kith meeting 1 %s%s%s", what, smaller, larger), uint32(p))
-		key, _ := hkdf.Key(sha256.New, secret, nil, string(info), WordBytes) // It only fails for long keys.
+		key, _ := hkdf.Key(sha256.New, secret, nil, string(info), WordBytes) // Fails only if the requested key is too long.
 		return Word(key)
 	}
 	return derive("word"), derive("again"), nil

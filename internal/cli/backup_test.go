@@ -30,7 +30,7 @@ func TestBackup_ExplainsErrors(t *testing.T) {
 	full := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(full, "letter"), nil, 0o600))
 	for _, c := range []struct{ name, src, dest, want string }{
-		{"a store that is served", s.Dir, filepath.Join(taken, "a"), "it is already open, in another process or in this one"},
+		{"a store that is served", s.Dir, filepath.Join(taken, "a"), "the store is already open"},
 		{"no store", taken, filepath.Join(taken, "a"), "there is no store or backup in " + taken},
 		{"a folder with something in it", good, full, "is not empty, it contains letter"},
 	} {
@@ -38,7 +38,7 @@ func TestBackup_ExplainsErrors(t *testing.T) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}
 	}
-	if err := (&VerifyCmd{Dir: s.Dir}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), "stop that one first") {
+	if err := (&VerifyCmd{Dir: s.Dir}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), "stop the process that is using it") {
 		t.Errorf("a store that is served was verified: %v", err)
 	}
 }

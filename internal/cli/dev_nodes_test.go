@@ -48,7 +48,7 @@ func TestDevNodes_SurviveLeaderLossAndExitWithParent(t *testing.T) {
 		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 	}
 	front := says(`(http://\S+)`)
-	says(`(survives the loss of any one)`)
+	says(`(can tolerate the failure of any one)`)
 	_, err = io.WriteString(keys, "k")
 	must(t, err)
 	says(`node-\d +(down)`)

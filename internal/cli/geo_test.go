@@ -41,7 +41,7 @@ func TestGeoAreas_ServerUsesCustomMap(t *testing.T) {
 		t.Error("the map passes although the town has shrunk")
 	}
 	must(t, os.Truncate(c.Map, 1000))
-	if _, err := tryStartServer(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "not a whole map") {
+	if _, err := tryStartServer(t, t.TempDir(), "tenants.demo.areas="+c.Map); err == nil || !strings.Contains(err.Error(), "the area map is invalid") {
 		t.Errorf("a server with a truncated map gives %v", err)
 	}
 }

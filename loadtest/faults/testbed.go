@@ -135,7 +135,7 @@ func (tb *testbed) compare() error {
 
 // copies returns the number of full store transfers, excluding the initial joins.
 func (tb *testbed) copies() int {
-	return tb.countLogged("the copy of the store is complete") - (nodeCount - 1)
+	return tb.countLogged("snapshot installed") - (nodeCount - 1)
 }
 
 // countLogged counts the occurrences of text in the log.

@@ -1,5 +1,5 @@
-// Package keyfile reads and writes files with keys and certificates. Files are private to
-// their owner, limited in size, and always complete, even after a power cut.
+// Package keyfile reads and writes key and certificate files. Reads are limited in size. Writes are atomic
+// and durable, and create files that only their owner can access.
 package keyfile
 
 import (
@@ -11,37 +11,35 @@ import (
 	"path/filepath"
 )
 
-// MaxBytes bounds the size of a file that is read. 1 MiB: a JWKS with 100 large RSA keys
-// has 150 KB.
+// MaxBytes is the maximum size of a key file. For comparison, a JWKS with 100 large RSA keys is 150 KB.
 const MaxBytes = 1 << 20
 
-// TempPrefix begins the name of a file that is being written. A power cut may leave one.
+// TempPrefix is the name prefix of temporary files, which a crash may leave behind.
 const TempPrefix = ".new-"
 
-// groupAndOtherPerms are the permissions of everybody except the file's owner.
 const groupAndOtherPerms fs.FileMode = 0o077
 
-// Read reads a regular file of bounded size.
+// Read reads a regular file of at most MaxBytes.
 func Read(path string) ([]byte, error) {
 	text, _, err := read(path)
 	return text, err
 }
 
-// ReadPrivate reads a file and refuses it if anybody except its owner has access to it.
+// ReadPrivate is like Read, but fails if anyone other than the owner has access to the file.
 func ReadPrivate(path string) ([]byte, error) {
 	text, mode, err := read(path)
 	if err != nil {
 		return nil, err
 	}
 	if mode.Perm()&groupAndOtherPerms != 0 {
-		return nil, fmt.Errorf("other users have access to %s (mode %04o), so they may have read its secret: "+
-			"make a new secret, or run `chmod 600 %s` if you are sure that they have not", path, mode.Perm(), path)
+		return nil, fmt.Errorf("other users have access to %s (mode %04o) and may have read the secret; "+
+			"replace the secret, or run `chmod 600 %s` if you are sure that it was not exposed", path, mode.Perm(), path)
 	}
 	return text, nil
 }
 
-// read returns the content and the mode of the same open file, so that nobody can
-// exchange the file between the two steps.
+// read returns a file's content and mode from the same descriptor, so that the file cannot be swapped
+// between the permission check and the read.
 func read(path string) (text []byte, mode fs.FileMode, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -65,15 +63,14 @@ func read(path string) (text []byte, mode fs.FileMode, err error) {
 	return text, info.Mode(), nil
 }
 
-// Make writes a new file that only its owner can read. After a power cut the file is
-// complete or does not exist. An existing file is left unchanged.
+// Make atomically and durably creates a file with mode 0600. If the file already exists, Make leaves it
+// unchanged and returns nil.
 func Make(path string, text []byte) error {
 	temporary, err := writeTemp(filepath.Dir(path), text)
 	if err != nil {
 		return err
 	}
-	// Link, unlike Rename, does not replace a file that another process has made in the
-	// meantime.
+	// Unlike Rename, Link does not overwrite a file that another process has just created.
 	err = os.Link(temporary, path)
 	if errors.Is(err, fs.ErrExist) {
 		err = nil
@@ -81,8 +78,7 @@ func Make(path string, text []byte) error {
 	return errors.Join(err, os.Remove(temporary), SyncFolder(filepath.Dir(path)))
 }
 
-// Replace does the same as Make, but replaces an existing file. After a power cut the file
-// has either the old or the new content.
+// Replace is like Make, but atomically overwrites an existing file.
 func Replace(path string, text []byte) error {
 	temporary, err := writeTemp(filepath.Dir(path), text)
 	if err != nil {
@@ -94,11 +90,11 @@ func Replace(path string, text []byte) error {
 	return SyncFolder(filepath.Dir(path))
 }
 
-// RemoveTempFiles removes the half-written files that crashes have left in dir, as far as it can.
+// RemoveTempFiles deletes temporary files that crashes have left in dir. It ignores errors.
 func RemoveTempFiles(dir string) {
 	names, _ := fs.Glob(os.DirFS(dir), TempPrefix+"*") // The pattern is valid.
 	for _, name := range names {
-		_ = os.Remove(filepath.Join(dir, name)) // It only takes space.
+		_ = os.Remove(filepath.Join(dir, name)) // A leftover file only wastes space.
 	}
 }
 
@@ -106,7 +102,7 @@ func RemoveTempFiles(dir string) {
 // with mode 0600.
 func writeTemp(dir string, text []byte) (string, error) {
 	if err := MakeFolder(dir); err != nil {
-		return "", fmt.Errorf("make the folder: %w", err)
+		return "", fmt.Errorf("create the directory: %w", err)
 	}
 	f, err := os.CreateTemp(dir, TempPrefix)
 	if err != nil {
@@ -122,7 +118,7 @@ func writeTemp(dir string, text []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// MakeFolder durably makes dir and its missing parents. Only their owner has access.
+// MakeFolder durably creates dir and any missing parents with mode 0700.
 func MakeFolder(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -137,7 +133,7 @@ func MakeFolder(dir string) error {
 	return SyncFolder(above)
 }
 
-// SyncFolder makes changes to the names in dir durable.
+// SyncFolder fsyncs a directory, making changes to its entries durable.
 func SyncFolder(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

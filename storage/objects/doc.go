@@ -1,10 +1,11 @@
-// Package objects is a blob store for file contents, backed by a folder or an S3 bucket.
+// Package objects is a blob store for file contents, backed by a local directory or an S3 bucket.
 //
-// Objects are written whole, read in ranges, and deleted. Each change is durable when its call
-// returns. The store keeps no metadata about owners, messages or media types.
+// Objects are written whole and read in ranges. Each change is durable when its call returns. The store
+// keeps no metadata about owners, messages or media types.
 //
-// A failed or interrupted Put may leave the object, or a partial one that only Delete can see.
-// Record a name durably before calling Put, and delete it when giving up.
+// A failed or interrupted Put may leave behind the object, or a partial object that only Delete can see.
+// To avoid leaks, record the name durably before calling Put, and call Delete if the upload is abandoned.
 //
-// Both backends pass the same conformance test, S3 against a real server (package objectstest).
+// Both backends pass the same conformance test. The S3 backend is tested against a real server (package
+// objectstest).
 package objects

@@ -14,34 +14,36 @@ import (
 )
 
 const (
-	// fanoutDigits of a name choose one of a tenant's 4,096 folders, so that each has 250 of a
-	// million objects. Two levels of 256 would take 256 MB and a new folder for most early objects.
+	// fanoutDigits is the number of leading hex digits that select one of a tenant's 4,096 subdirectories.
+	// A million objects average 250 per directory. Two levels of 256 would use 256 MB for directories, and
+	// most early objects would need a new directory.
 	fanoutDigits = 3
-	// tempSuffix ends the name of an object that is being put.
+	// tempSuffix is appended to an object's file name while it is being written.
 	tempSuffix = ".new"
-	// listBatch is the number of names that List holds of each folder.
+	// listBatch is the number of directory entries that List reads at a time.
 	listBatch = 256
 )
 
-// folder keeps the object 7/abc… in the file 7/abc/abc…. It never removes a folder.
+// folder is a Store in a local directory. It stores the object 7/abc… in the file 7/abc/abc…, and never
+// removes directories.
 type folder struct {
 	dir string
-	// durable has the folders whose own names this process has synced. That a folder exists is not
-	// enough: whoever made it may not have synced it yet, or may have crashed.
+	// durable is the set of directories whose entry in their parent this process has synced. An existing
+	// directory is not necessarily durable, because its creator may have crashed or not synced it yet.
 	durable sync.Map
-	// busy has a channel for each name that is being changed, which is closed afterwards.
+	// busy maps each locked object name to a channel that is closed on unlock.
 	busy sync.Map
 }
 
-// Folder returns the store in dir, and makes dir if it is missing. Only the owner has access to
-// what it makes. One process at a time may change it.
+// Folder returns a Store backed by dir, creating dir if needed. New files are accessible only to their
+// owner. Only one process at a time may write to the store.
 func Folder(dir string) (Store, error) {
 	dir, err := filepath.Abs(dir)
 	if err == nil {
 		err = makeRoot(dir)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make the folder for objects: %w", err)
+		return nil, fmt.Errorf("create the object directory: %w", err)
 	}
 	return &folder{dir: dir}, nil
 }
@@ -49,7 +51,7 @@ func Folder(dir string) (Store, error) {
 func makeRoot(dir string) error {
 	if info, err := os.Stat(dir); err == nil {
 		if !info.IsDir() {
-			return fmt.Errorf("%s is not a folder", dir)
+			return fmt.Errorf("%s is not a directory", dir)
 		}
 		return nil
 	}
@@ -92,7 +94,8 @@ func (f *folder) put(ctx context.Context, file, path string) error {
 	if err == nil {
 		err = os.Rename(draft, file)
 	}
-	// The draft is also left if it was a link to the object itself: then Rename does nothing.
+	// Remove the temporary file even on success, because Rename does nothing if both names link to the
+	// same file.
 	if err := errors.Join(err, remove(draft)); err != nil {
 		return err
 	}
@@ -165,7 +168,8 @@ func (f *folder) Delete(ctx context.Context, name string) error {
 	defer unlock()
 	file := f.file(name)
 	if err = errors.Join(remove(file+tempSuffix), remove(file)); err == nil {
-		// Also if nothing was there: an earlier Delete may have been interrupted before this step.
+		// Sync even if the file was missing, because an earlier Delete may have been interrupted before
+		// its sync.
 		err = syncPath(filepath.Dir(file))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
@@ -232,7 +236,8 @@ func each(ctx context.Context, dir string, visit func(path string, e fs.DirEntry
 	return ctx.Err()
 }
 
-// lock checks a name and waits until nobody else changes it, because it has only one draft.
+// lock validates an object name and locks it. Writers must be serialized because they share one temporary
+// file per name.
 func (f *folder) lock(ctx context.Context, name string) (unlock func(), err error) {
 	if err := check(ctx, name); err != nil {
 		return nil, err
@@ -256,7 +261,8 @@ func (f *folder) file(name string) string {
 	return filepath.Join(f.dir, tenant, digits[:fanoutDigits], digits)
 }
 
-// present fails if the whole folder is gone, which says nothing about any one object.
+// present returns an error if the root directory is missing, so that this case is not mistaken for a
+// missing object.
 func (f *folder) present() error {
 	_, err := os.Stat(f.dir)
 	return err
@@ -269,7 +275,7 @@ func remove(path string) error {
 	return nil
 }
 
-// syncPath makes a file, or the names in a folder, durable. A test replaces it to see the order.
+// syncPath fsyncs a file or directory. It is a variable so that tests can observe the order of syncs.
 var syncPath = func(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

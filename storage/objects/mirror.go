@@ -9,22 +9,23 @@ import (
 	"path/filepath"
 )
 
-// A Mirror copies objects from one folder to another, for backups. Objects never change, so on the same disk
-// it links them. It syncs each folder once, in Close, and not for each object as Put does.
+// Mirror copies objects between directories for backups. Objects are immutable, so it uses hard links
+// where possible. Unlike Put, it syncs each directory only once, in Close.
 type Mirror struct {
 	from, to *folder
-	changed  map[string]bool // folders; at most 4,096 for each tenant
+	changed  map[string]bool // directories to sync; at most 4,096 per tenant
 }
 
-// NewMirror returns a Mirror between the folders of two stores, and makes the second if it is missing.
+// NewMirror returns a Mirror between two store directories, creating the destination if needed.
 func NewMirror(from, to string) (*Mirror, error) {
 	if err := makeRoot(to); err != nil {
-		return nil, fmt.Errorf("make the folder for objects: %w", err)
+		return nil, fmt.Errorf("create the object directory: %w", err)
 	}
 	return &Mirror{from: &folder{dir: from}, to: &folder{dir: to}, changed: map[string]bool{}}, nil
 }
 
-// Add copies an object, replaces an earlier copy, and returns its size. It returns ErrNotFound if there is none.
+// Add copies an object, replacing any earlier copy, and returns its size. It returns ErrNotFound if the
+// source object does not exist.
 func (m *Mirror) Add(ctx context.Context, name string) (bytes int64, err error) {
 	if err := check(ctx, name); err != nil {
 		return 0, err
@@ -48,17 +49,18 @@ func (m *Mirror) Add(ctx context.Context, name string) (bytes int64, err error) 
 	return bytes, nil
 }
 
-// Linked reports whether an object that was added is the same file in both folders.
+// Linked reports whether an object's copy is a hard link to the original.
 func (m *Mirror) Linked(name string) bool {
 	from, errFrom := os.Stat(m.from.file(name))
 	to, errTo := os.Stat(m.to.file(name))
 	return errFrom == nil && errTo == nil && os.SameFile(from, to)
 }
 
-// Copies returns the store to which objects are added.
+// Copies returns the destination store.
 func (m *Mirror) Copies() Store { return m.to }
 
-// replace leaves no half of a file under its name.
+// replace atomically replaces the destination file with a hard link to the source, or with a copy if
+// linking fails.
 func replace(ctx context.Context, to, from string, bytes int64) error {
 	draft := to + tempSuffix
 	err := remove(draft)

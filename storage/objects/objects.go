@@ -11,33 +11,33 @@ import (
 	"time"
 )
 
-// MaxBytes bounds the size of an object. S3 takes no more in one request.
+// MaxBytes is the maximum object size, which is S3's limit for a single PUT.
 const MaxBytes = 5 << 30
 
 var (
-	// ErrNotFound says that the store works and has no such object.
-	ErrNotFound = errors.New("there is no such object")
-	// ErrDamaged says that an object ends before the range that was asked for.
-	ErrDamaged = errors.New("the object is shorter than it should be")
-	// ErrName refuses a name that is not "<tenant number>/<32 hex digits>".
-	ErrName = errors.New("the name of an object is a tenant's number, a slash and 32 hex digits")
+	// ErrNotFound means that the store is reachable but does not contain the object.
+	ErrNotFound = errors.New("object not found")
+	// ErrDamaged means that an object is too short for the requested range.
+	ErrDamaged = errors.New("the object is truncated")
+	// ErrName is returned for a name that is not of the form "<tenant number>/<32 hex digits>".
+	ErrName = errors.New("an object name must be a tenant number, a slash and 32 hex digits")
 )
 
-// Store keeps objects by name. A name is a tenant's number without leading zeros, a slash, and
-// 32 lower-case hex digits, which should be random. Many goroutines may use a store at once.
+// Store stores objects by name. A name consists of a tenant number without leading zeros, a slash, and 32
+// lowercase hex digits, which should be random. Implementations are safe for concurrent use.
 type Store interface {
-	// Put durably makes the local file at path the object name, and replaces an earlier one.
-	// Afterwards the caller removes path. It must not change the file, which may be the object.
+	// Put durably stores the local file at path under name, replacing any existing object. The caller
+	// should then remove the file, but must not modify it, because the object may be a hard link to it.
 	Put(ctx context.Context, name, path string) error
-	// Open returns exactly length bytes from offset on. ErrNotFound and ErrDamaged show here, not
-	// at the first Read. If the bytes stop later, Read fails: it never ends early with io.EOF.
-	// ctx must last until Close.
+	// Open returns a reader for exactly length bytes starting at offset. ErrNotFound and ErrDamaged are
+	// returned by Open, not deferred to the first Read. If the data is cut short later, Read returns an
+	// error other than io.EOF. ctx must stay valid until Close.
 	Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
-	// Delete durably removes an object and what an interrupted Put has left of it. A missing
-	// object is no error.
+	// Delete durably removes an object and any partial data from an interrupted Put. A missing object is
+	// not an error.
 	Delete(ctx context.Context, name string) error
-	// List calls yield with each object, its size and when it was put, in no particular order,
-	// until yield returns false. yield may use the store.
+	// List calls yield with each object's name, size and modification time, in no particular order, until
+	// yield returns false. yield may use the store.
 	List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error
 }
 
@@ -52,12 +52,12 @@ func check(ctx context.Context, name string) error {
 
 func checkRange(ctx context.Context, name string, offset, length int64) error {
 	if offset < 0 || length < 0 || length > math.MaxInt64-offset {
-		return fmt.Errorf("%d bytes from %d on are no range", length, offset)
+		return fmt.Errorf("invalid range: %d bytes at offset %d", length, offset)
 	}
 	return check(ctx, name)
 }
 
-// sizeOf returns the size of a local file that can become an object.
+// sizeOf returns the size of a local file. It fails unless the file is a regular file of at most MaxBytes.
 func sizeOf(path string) (int64, error) {
 	info, err := os.Lstat(path)
 	switch {
@@ -71,7 +71,8 @@ func sizeOf(path string) (int64, error) {
 	return info.Size(), nil
 }
 
-// exactReader reads a number of bytes, or fails. It stops when its context ends.
+// exactReader reads exactly left bytes, and returns ErrDamaged if the source ends early. Reads fail once
+// ctx is done.
 type exactReader struct {
 	io.ReadCloser
 	ctx  context.Context

@@ -21,37 +21,39 @@ import (
 )
 
 const (
-	// attempts is how often a request is sent. The second covers a connection that had just been
-	// closed. Callers try again later, when they know that it is still needed.
+	// attempts is the maximum number of tries per request. The single retry handles a connection that was
+	// just closed. Further retries are left to callers, which know whether the request is still needed.
 	attempts = 2
-	// maxSecretBytes bounds the file with the secret key. Those of Amazon have 40 bytes.
+	// maxSecretBytes limits the size of the secret key file. AWS secret keys are 40 bytes.
 	maxSecretBytes = 1024
 )
 
-// S3Config names a bucket. The bucket must exist, and must not keep versions: they would
-// outlast Delete.
+// S3Config specifies an S3 bucket and its credentials.
 type S3Config struct {
-	// URL is the server without the bucket, such as https://s3.eu-central-1.amazonaws.com.
+	// URL is the S3 endpoint without the bucket name, such as https://s3.eu-central-1.amazonaws.com.
 	URL string `toml:"url"`
-	// Bucket must exist, and must not keep versions.
+	// Bucket is the name of an existing bucket. Versioning must be off, or deleted objects would be
+	// retained.
 	Bucket string `toml:"bucket"`
-	// Prefix is a folder in the bucket, so that several servers can share it.
+	// Prefix is a key prefix that lets several servers share a bucket.
 	Prefix string `toml:"prefix"`
-	// Region is by default the one in an address of Amazon, or else us-east-1.
+	// Region is the bucket's region. It defaults to the region in an AWS URL, and otherwise to us-east-1.
 	Region string `toml:"region"`
-	// AccessKey may put, get, delete and list objects there.
+	// AccessKey is the access key ID. It needs permission to put, get, delete and list objects in the
+	// bucket.
 	AccessKey string `toml:"access_key"`
-	// SecretKeyFile has the secret of that key. Only its owner may have access to it.
+	// SecretKeyFile is the path to a file that contains the secret access key. The file must be accessible
+	// only to its owner.
 	SecretKeyFile string `toml:"secret_key_file"`
 }
 
-// Set reports whether any of the settings is there.
+// Set reports whether any field is set.
 func (c S3Config) Set() bool { return c != S3Config{} }
 
 var validPrefix = regexp.MustCompile(`^([A-Za-z0-9_-][A-Za-z0-9._-]{0,63}(/|$)){0,8}$`)
 
-// Validate reports all that is wrong with the settings, without using the disk or the network.
-// It repeats no value, because a secret may have been put in the wrong place. No settings are valid.
+// Validate returns all problems with the settings, without using the disk or the network. The zero
+// S3Config is valid. Errors never include values, in case a secret was put in the wrong field.
 func (c S3Config) Validate() error {
 	if !c.Set() {
 		return nil
@@ -65,15 +67,16 @@ func (c S3Config) Validate() error {
 	u, err := url.Parse(c.URL)
 	need(err == nil && u.Hostname() != "" && (u.Scheme == "https" || u.Scheme == "http") &&
 		strings.EqualFold(strings.TrimSuffix(c.URL, "/"), u.Scheme+"://"+u.Host),
-		"url must be like https://s3.example.com, without a user, a password, a bucket or a path")
-	need(s3utils.CheckValidBucketNameStrict(c.Bucket) == nil, "bucket must have 3 to 63 lower-case letters, digits, dots and hyphens")
-	need(validPrefix.MatchString(c.Prefix), "prefix must be like kith/files, of letters, digits, dots, hyphens and underscores")
-	need(c.AccessKey != "", "access_key is missing")
-	need(c.SecretKeyFile != "", "secret_key_file is missing")
+		"url must be an endpoint such as https://s3.example.com, without credentials, a bucket or a path")
+	need(s3utils.CheckValidBucketNameStrict(c.Bucket) == nil, "bucket must be 3 to 63 lowercase letters, digits, dots or hyphens")
+	need(validPrefix.MatchString(c.Prefix), "prefix must be a path such as kith/files, using only letters, digits, dots, hyphens and underscores")
+	need(c.AccessKey != "", "access_key is required")
+	need(c.SecretKeyFile != "", "secret_key_file is required")
 	return errors.Join(faults...)
 }
 
-// CheckSecret returns an error if there is a SecretKeyFile, and S3 would refuse it.
+// CheckSecret returns an error if SecretKeyFile is set but is unreadable, empty, too large or accessible
+// to other users.
 func (c S3Config) CheckSecret() (err error) {
 	if c.SecretKeyFile != "" {
 		_, err = readSecret(c.SecretKeyFile)
@@ -81,19 +84,19 @@ func (c S3Config) CheckSecret() (err error) {
 	return err
 }
 
-// bucket is a store in S3.
+// bucket implements Store on S3.
 type bucket struct {
 	client *minio.Core
 	name   string
-	prefix string // empty, or with a slash at its end
+	prefix string // empty, or ends with a slash
 }
 
-// S3 returns the store in a bucket. It reads the secret key, and does not use the network.
+// S3 returns a Store backed by an S3 bucket. It reads the secret key file but makes no network requests.
 func S3(c S3Config) (Store, error) { return newBucket(c, stallTimeout) }
 
 func newBucket(c S3Config, stall time.Duration) (Store, error) {
 	if !c.Set() {
-		return nil, errors.New("s3: there are no settings")
+		return nil, errors.New("s3: not configured")
 	}
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("s3: %w", err)
@@ -102,11 +105,11 @@ func newBucket(c S3Config, stall time.Duration) (Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("s3: secret_key_file: %w", err)
 	}
-	u, _ := url.Parse(c.URL) // It is valid.
+	u, _ := url.Parse(c.URL) // Checked by Validate.
 	client, err := minio.NewCore(u.Host, &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, secret, ""),
 		Secure: u.Scheme == "https",
-		// Without a region the client would ask for it, which needs one more permission.
+		// Without a region, the client would look it up, which requires an extra permission.
 		Region:     cmp.Or(c.Region, s3utils.GetRegionFromURL(*u), "us-east-1"),
 		Transport:  newTransport(stall),
 		MaxRetries: attempts,
@@ -121,16 +124,17 @@ func newBucket(c S3Config, stall time.Duration) (Store, error) {
 	return b, nil
 }
 
-// readSecret leaves the path out of its errors: it may be the secret itself.
+// readSecret reads a secret key file. Its errors omit the path, in case the secret itself was configured
+// by mistake.
 func readSecret(path string) (string, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
 		return "", errors.Unwrap(err)
 	case !info.Mode().IsRegular() || info.Size() > maxSecretBytes:
-		return "", errors.New("it is not a file with a key")
+		return "", errors.New("not a regular file, or too large to be a key")
 	case info.Mode().Perm()&0o077 != 0:
-		return "", fmt.Errorf("other users have access to it (mode %04o): make a new key, or run `chmod 600` if you are sure that they have not read it", info.Mode().Perm())
+		return "", fmt.Errorf("other users have access to the file (mode %04o); replace the key, or run `chmod 600` if you are sure that it was not exposed", info.Mode().Perm())
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -138,14 +142,13 @@ func readSecret(path string) (string, error) {
 	}
 	secret := strings.TrimSpace(string(text))
 	if secret == "" {
-		return "", errors.New("it is empty")
+		return "", errors.New("the file is empty")
 	}
 	return secret, nil
 }
 
-// Put sends the file in one request. An upload in parts could go on after a broken connection,
-// but it leaves parts behind that cost money and keep content, and that each Delete would have to
-// look for.
+// Put uploads the file in a single request. Multipart uploads are resumable, but abandoned parts cost
+// money and retain user content, so every Delete would have to search for them.
 func (b *bucket) Put(ctx context.Context, name, path string) error {
 	if err := check(ctx, name); err != nil {
 		return err
@@ -167,8 +170,8 @@ func (b *bucket) putFile(ctx context.Context, key, path string) error {
 }
 
 func (b *bucket) put(ctx context.Context, key string, body io.ReaderAt, size int64) error {
-	// The server refuses a body that does not match this sum, which is signed. Every S3 knows
-	// MD5, while newer sums and signed chunks are known only to some.
+	// The server verifies the body against this signed checksum. Every S3 implementation supports MD5, but
+	// only some support newer checksums or signed chunks.
 	sum := md5.New()
 	if _, err := io.Copy(sum, &exactReader{io.NopCloser(io.NewSectionReader(body, 0, size)), ctx, size}); err != nil {
 		return wrapS3Error("put", err)
@@ -182,7 +185,8 @@ func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (i
 	if err := checkRange(ctx, name, offset, length); err != nil {
 		return nil, err
 	}
-	// HTTP has no empty range, so one is checked by the byte before it, or by the whole object.
+	// HTTP cannot express an empty range, so request the preceding byte instead, or the whole object at
+	// offset 0.
 	first, last := offset, offset+length-1
 	if length == 0 {
 		first = last
@@ -205,7 +209,7 @@ func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (i
 	case info.Size < last-first+1 && first >= 0:
 		err = ErrDamaged
 	case first > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", first)):
-		err = errors.New("the server has sent another range")
+		err = errors.New("the server returned the wrong byte range")
 	default:
 		return &exactReader{body, ctx, length}, nil
 	}
@@ -221,7 +225,7 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 
 func (b *bucket) delete(ctx context.Context, key string) error {
 	err := b.client.RemoveObject(ctx, b.name, b.prefix+key, minio.RemoveObjectOptions{})
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // Google says so, Amazon does not.
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // Google Cloud Storage returns this error; AWS does not.
 		return nil
 	}
 	return wrapS3Error("delete", err)
@@ -240,14 +244,14 @@ func (b *bucket) List(ctx context.Context, yield func(name string, bytes int64, 
 	return wrapS3Error("list", ctx.Err())
 }
 
-// wrapS3Error says what has failed. Of an answer it keeps only the status and the code, because the
-// text may repeat the request with its key and signature.
+// wrapS3Error adds the action to err. It keeps only the status and code of an error response, because the
+// message may echo the request's key and signature.
 func wrapS3Error(action string, err error) error {
 	if err == nil {
 		return nil
 	}
 	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok {
-		return fmt.Errorf("s3: %s: the server answers %d %.64s", action, answer.StatusCode, answer.Code)
+		return fmt.Errorf("s3: %s: the server returned %d %.64s", action, answer.StatusCode, answer.Code)
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err

@@ -53,8 +53,8 @@ func TestS3_TimesOutOnSilentServer(t *testing.T) {
 	thaw := server.Freeze()
 	_, readErr := io.Copy(io.Discard, r)
 	for _, err := range []error{readErr, s.Put(t.Context(), name(2), path), wantFailures(t, s)} {
-		if !strings.Contains(fmt.Sprint(err), "does not answer") {
-			t.Errorf("error = %v, want one that says that the server does not answer", err)
+		if !strings.Contains(fmt.Sprint(err), "is not responding") {
+			t.Errorf("error = %v, want one that says that the server is not responding", err)
 		}
 	}
 	thaw()
@@ -151,12 +151,12 @@ func TestS3_ValidateOmitsValues(t *testing.T) {
 		{func(c *objects.S3Config) { c.Bucket = "hush/" }, "bucket must"},
 		{func(c *objects.S3Config) { c.Prefix = "a/../hush" }, "prefix must"},
 		{func(c *objects.S3Config) { c.Prefix = "/a" }, "prefix must"},
-		{func(c *objects.S3Config) { c.AccessKey = "" }, "access_key is missing"},
-		{func(c *objects.S3Config) { c.SecretKeyFile = "" }, "secret_key_file is missing"},
+		{func(c *objects.S3Config) { c.AccessKey = "" }, "access_key is required"},
+		{func(c *objects.S3Config) { c.SecretKeyFile = "" }, "secret_key_file is required"},
 		{func(c *objects.S3Config) { c.SecretKeyFile = "hush" }, "no such file"},
 		{func(c *objects.S3Config) { c.SecretKeyFile = local(t, []byte("hush")) }, "other users"},
 		{func(c *objects.S3Config) { c.SecretKeyFile = empty }, "empty"},
-		{func(c *objects.S3Config) { *c = objects.S3Config{} }, "no settings"},
+		{func(c *objects.S3Config) { *c = objects.S3Config{} }, "not configured"},
 	} {
 		bad := good
 		c.change(&bad)

@@ -11,29 +11,30 @@ import (
 )
 
 const (
-	// MaxS3Readers bounds the readers of an S3 store that are open at once. One more waits for a
-	// few seconds, and then fails.
+	// MaxS3Readers limits the open readers of an S3 store. At the limit, Open waits a few seconds and then
+	// fails.
 	MaxS3Readers = 256
-	// maxS3Writers bounds its other requests. They have connections of their own, so that slow
-	// downloads cannot hold up uploads and deletions.
+	// maxS3Writers limits concurrent S3 requests other than downloads. They use a separate connection
+	// pool, so that slow downloads cannot block uploads and deletions.
 	maxS3Writers = 32
-	// MaxS3Connections bounds the sockets of an S3 store. Each running Put also has its file open.
+	// MaxS3Connections is the maximum number of sockets that an S3 store uses. Each running Put also holds
+	// one file open.
 	MaxS3Connections = MaxS3Readers + maxS3Writers
 
-	// stallTimeout ends a request that makes no progress. An S3 that is silent gives an error after
-	// attempts times as long.
+	// stallTimeout is how long a request may make no progress before it is canceled. It applies to each
+	// attempt separately.
 	stallTimeout = 4 * time.Second
-	// A server may take this much longer to confirm an upload, because it has to make it durable.
+	// Extra time allowed for the server to make an upload durable before it responds.
 	settlePerMiB = 250 * time.Millisecond
 	maxSettle    = 2 * time.Minute
-	// idleTimeout closes a connection that is not used, before Amazon does after 20 s.
+	// idleTimeout closes idle connections before AWS does, which is after 20 seconds.
 	idleTimeout = 15 * time.Second
 )
 
-var errStalled = errors.New("the server does not answer, or all connections to it are in use")
+var errStalled = errors.New("the server is not responding, or all connections to it are in use")
 
-// transport ends requests that stall. A deadline for the whole request would not do: a large
-// upload or a slow reader may take hours.
+// transport is an http.RoundTripper that cancels stalled requests. An overall deadline would not work,
+// because a large upload or a slow download may take hours.
 type transport struct {
 	readers, writers *http.Transport
 	stall            time.Duration
@@ -65,7 +66,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		req.Body = body
 	}
 	pool := t.writers
-	if req.Method == http.MethodGet && req.URL.RawQuery == "" { // A list has a query.
+	if req.Method == http.MethodGet && req.URL.RawQuery == "" { // List requests have a query string.
 		pool = t.readers
 	}
 	resp, err := pool.RoundTrip(req)
@@ -80,7 +81,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// requestBody is the body of a request. Each Read shows that the bytes before it were sent.
+// requestBody resets the stall timer on each Read, because a Read means that the previous bytes were sent.
 type requestBody struct {
 	io.ReadCloser
 	stall, settle time.Duration
@@ -105,14 +106,15 @@ func (s *requestBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// end keeps net/http, which may go on reading, away from a file that the next attempt sends.
+// end makes further reads return io.EOF. net/http may keep reading after RoundTrip returns, which would
+// interfere with a retry that sends the same file.
 func (s *requestBody) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.timer = nil
 }
 
-// responseBody is the body of a response. Its timer runs only while somebody waits for bytes.
+// responseBody runs the stall timer only during Read, so a slow consumer does not count as a stall.
 type responseBody struct {
 	io.ReadCloser
 	stall  time.Duration

@@ -70,18 +70,18 @@ func TestClusterJoin_RejectsInvalidDataDirs(t *testing.T) {
 	c.Close(t)
 
 	_, err := tryStartNode(t, lastWeek, "c")
-	servertest.WantError(t, "a copy of a folder", err, "move it aside and join again")
+	servertest.WantError(t, "a copy of a folder", err, "move the directory aside and join again")
 	overwriteDir(t, c.Dir, lastWeek)
 	if c, err = tryStartNode(t, c.Dir, "c"); err == nil {
 		err = c.awaitFailure(t)
 	}
-	servertest.WantError(t, "a folder from an earlier time", err, "move it aside and join again")
+	servertest.WantError(t, "a folder from an earlier time", err, "move the directory aside and join again")
 
 	single := startServer(t, t.TempDir())
 	single.Close(t)
 	join := a.invite(t)
 	_, err = tryStartNode(t, single.Dir, "d", join...)
-	servertest.WantError(t, "the folder of another server", err, "Use an empty data folder")
+	servertest.WantError(t, "the folder of another server", err, "Use an empty data directory")
 	_, err = tryStartNode(t, t.TempDir(), "c", join[0])
 	servertest.WantError(t, "an empty folder without an invitation", err, "set cluster.join")
 
@@ -105,14 +105,14 @@ func TestClusterJoin_WipedNodeServesNoEmptyStore(t *testing.T) {
 		usual = []string{"cluster.listen=" + strings.Replace(kept[1], "ADDRESS:8004", "127.0.0.1:0", 1)}
 	}
 	_, err := tryStartNode(t, t.TempDir(), "b", usual...)
-	servertest.WantError(t, "an empty folder with the configuration that the invitation advises", err, "would serve an empty one")
+	servertest.WantError(t, "an empty folder with the configuration that the invitation advises", err, "would start with no data")
 
 	join, dir := a.invite(t), t.TempDir()
 	startNode(t, t.TempDir(), "b", join...)
 	_, err = tryStartNode(t, dir, "c", join...)
 	servertest.WantError(t, "an invitation that was used", err, "get a new one")
 	_, err = tryStartNode(t, dir, "c")
-	servertest.WantError(t, "a folder that has failed to join", err, "would serve an empty one")
+	servertest.WantError(t, "a folder that has failed to join", err, "would start with no data")
 }
 
 func TestCluster_IgnoresForeignNodeAtOldAddress(t *testing.T) {
@@ -182,7 +182,7 @@ func TestClusterRemove_ReassignsVotes(t *testing.T) {
 	a, b, c := startCluster(t)
 	a.makeLeader(t)
 	d := startNode(t, t.TempDir(), "d", b.invite(t)...).awaitReady(t)
-	servertest.WantError(t, "to lead without a vote", a.Host.TransferLeadership("d"), "it has no vote")
+	servertest.WantError(t, "to lead without a vote", a.Host.TransferLeadership("d"), "it is not a voter")
 	must(t, b.Host.Remove("a"))
 	if err := a.awaitFailure(t); !errors.Is(err, cluster.ErrRemoved) {
 		t.Errorf("the removed leader ends with %v", err)
@@ -190,7 +190,7 @@ func TestClusterRemove_ReassignsVotes(t *testing.T) {
 	awaitHealthy(t, b, c, d)
 	d.makeLeader(t)
 	c.Close(t)
-	servertest.Eventually(t, "c is away", func() bool { return strings.Contains(d.clusterStatus(), "One more loss would stop the cluster") })
+	servertest.Eventually(t, "c is away", func() bool { return strings.Contains(d.clusterStatus(), "One more voter failure would make the cluster unavailable") })
 	servertest.WantError(t, "to remove a node that is needed", d.Host.Remove("b"), "add a node first")
 }
 
@@ -235,7 +235,7 @@ func TestClusterJoin_BySecretSharesNewTenant(t *testing.T) {
 		s.Close(t)
 		all[i] = s.restart(t, "tenants.shop.profile=bench")
 		if awaitHealthy(t, all...); i == 0 {
-			servertest.Eventually(t, "the status says that the settings differ", func() bool { return strings.Contains(all[1].clusterStatus(), "make them equal") })
+			servertest.Eventually(t, "the status says that the settings differ", func() bool { return strings.Contains(all[1].clusterStatus(), "Configure the same tenants") })
 		}
 	}
 	token, err := all[1].Token("shop", "ann", "cli", time.Now())
@@ -269,7 +269,7 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 	b.awaitReady(t)
 	time.Sleep(time.Second) // The leader looks at the versions several times.
 	_, err := b.Call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
-	servertest.WantError(t, "a new method", err, "when all nodes of the cluster are upgraded")
+	servertest.WantError(t, "a new method", err, "until all nodes of the cluster are upgraded")
 	c = c.restart(t)
 	servertest.Eventually(t, "the method works", func() bool {
 		_, err := b.Call("ann", "Profiles.Change", `{"first_name":"Ann"}`)
@@ -278,7 +278,7 @@ func TestCluster_NewMethodsWaitForLastUpgrade(t *testing.T) {
 	c.Close(t)
 	c.setContract(t, entity.Contract+1)
 	_, err = tryStartNode(t, c.Dir, "c")
-	servertest.WantError(t, "an older program", err, "use the newer one")
+	servertest.WantError(t, "an older program", err, "upgrade this node")
 }
 
 func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
@@ -289,7 +289,7 @@ func TestClusterJoin_RejectsDataDirOfOtherCluster(t *testing.T) {
 	must(t, os.WriteFile(secret, randomBytes(32), 0o600))
 	for _, set := range [][]string{a.invite(t), {"cluster.secret_file=" + secret}} {
 		_, err := tryStartNode(t, other.Dir, "b", set...)
-		servertest.WantError(t, set[0], err, "belongs to another cluster")
+		servertest.WantError(t, set[0], err, "belongs to a different cluster")
 	}
 	other.restart(t, own...).awaitReady(t)
 }
@@ -312,7 +312,7 @@ func TestClusterRecover_StopsReturningNodes(t *testing.T) {
 	must(t, a.recoverCluster("a\n"))
 	a.restart(t).awaitReady(t)
 	for _, s := range []*testServer{b, c} {
-		servertest.WantError(t, "a lost node", s.restart(t).awaitFailure(t), "given this node up")
+		servertest.WantError(t, "a lost node", s.restart(t).awaitFailure(t), "was replaced by kith cluster recover")
 	}
 }
 

@@ -227,11 +227,11 @@ func TestCluster_NodeWithSkewedClockDoesNotLead(t *testing.T) {
 		var err error
 		c, err = startWithConfig(t, cfg)
 		must(t, err)
-		servertest.Eventually(t, "the status names the clock", func() bool { return strings.Contains(a.clusterStatus(), "The clock of c") })
+		servertest.Eventually(t, "the status names the clock", func() bool { return strings.Contains(a.clusterStatus(), "The clock on c") })
 		c.awaitReady(t).SendText(t, "ann", id, "what time is it?")
 		servertest.Eventually(t, "c says that it cannot lead", func() bool {
 			err := a.Host.TransferLeadership("c")
-			return err != nil && strings.Contains(err.Error(), "its clock")
+			return err != nil && strings.Contains(err.Error(), "clock problem")
 		})
 		for _, s := range []*testServer{a, c} {
 			if off := time.Until(s.Host.Now()); off.Abs() > time.Minute {
@@ -248,7 +248,7 @@ func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
 	id := a.OpenDirect(t)
 	c.Close(t)
 	c = c.restart(t, full)
-	servertest.Eventually(t, "the status names the disk", func() bool { return strings.Contains(a.clusterStatus(), "The disk of c is nearly full") })
+	servertest.Eventually(t, "the status names the disk", func() bool { return strings.Contains(a.clusterStatus(), "Disk space is low on c") })
 	servertest.Eventually(t, "c takes a message", func() bool {
 		_, err := c.Call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"room enough"}}}`)
 		return err == nil

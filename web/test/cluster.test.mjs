@@ -183,9 +183,9 @@ browserTest(
 
     const page = await bob.context.browser().newPage();
     await page.goto(cluster.nodes[0].runCommand('console'));
-    await page.getByRole('link', { name: 'Away: node-2' }).click();
+    await page.getByRole('link', { name: 'Cannot reach node-2' }).click();
     await page.getByRole('row', { name: /node-2 down for/ }).waitFor();
-    await page.getByText('One more loss would stop the cluster.').waitFor();
+    await page.getByText('One more voter failure would make the cluster unavailable.').waitFor();
     await fixture.screenshot({ page }, 'console-cluster');
     await page.close();
   },

@@ -1026,7 +1026,7 @@ async function showCluster() {
     for (const view of Object.keys(views)) {
       const page = await shared.browser.newPage(views[view]);
       await page.goto(cluster.nodes[0].runCommand('console'));
-      await page.getByRole('link', { name: 'Away: node-3' }).click();
+      await page.getByRole('link', { name: 'Cannot reach node-3' }).click();
       await page.getByRole('table').getByText('down for').waitFor();
       await page.screenshot({ path: `${folder}/console-cluster-${view}.png` });
       await page.close();

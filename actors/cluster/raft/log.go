@@ -19,41 +19,44 @@ import (
 // EntryID identifies a log entry.
 type EntryID struct{ Index, Term uint64 }
 
-// First is where the log of every group begins: the machine that founds it is its first snapshot.
+// First is the position at which every group's log starts. The founding member's state machine serves as
+// the snapshot at this position.
 var First = EntryID{Index: 1, Term: 1}
 
-// A Log has the entries of one member, and its vote. It is a store of its own, so that it notices damage, a stuck disk and
-// a copied folder like the main one does, and can be purged. Its rows are
+// Log persists a member's entries and hard state. It uses a separate storage.DB, which provides purging
+// and detects corruption, disk stalls and copied directories. The rows are:
 //
-//	'b'          index(8) term(8)           the last entry that it has dropped
-//	'h'          term(8) vote(8) commit(8)
-//	'e' index(8) term(8) type(1) data
+//	'b'           index(8) term(8)           last compacted entry
+//	'h'           term(8) vote(8) commit(8)  hard state
+//	'e' index(8)  term(8) type(1) data       log entry
 //
-// It implements raft.Storage. One goroutine writes it, and any number read.
+// Log implements the log methods of raft.Storage. It supports one writer and any number of concurrent
+// readers.
 type Log struct {
 	db     *storage.DB
 	mutant mutant.Switch
-	state  hardState // the writer's; the commit may be newer than on the disk
+	state  hardState // owned by the writer; commit may be ahead of the value on disk
 
-	mu     sync.RWMutex // guards what is below
+	mu     sync.RWMutex // guards the fields below
 	begin  EntryID
-	slots  []slot // of the entries after begin
-	cached int    // the first slot with an entry
+	slots  []slot // one per entry after begin
+	cached int    // index of the first slot with a cached entry
 }
 
 type hardState struct{ term, vote, commit uint64 }
 
-// A slot is what is always in memory of an entry.
+// slot is the in-memory metadata of a log entry.
 type slot struct {
 	term  uint64
-	end   int64     // the bytes of the entries up to its end, since some earlier one
-	entry *pb.Entry // only of the latest ones
+	end   int64     // cumulative size through this entry; only differences are meaningful
+	entry *pb.Entry // nil once evicted from the cache
 }
 
 const (
-	// cacheBytes is how much of the log's end is in memory. 16 MiB: a second of a busy server, and what may be on its way to a follower.
+	// cacheBytes is how much of the log's tail is cached in memory. It covers about one second on a busy
+	// server, and all entries in flight to a follower.
 	cacheBytes = 16 << 20
-	// entryBytes is what an entry counts beside its data.
+	// entryBytes is the estimated overhead per entry.
 	entryBytes = 64
 )
 
@@ -70,7 +73,7 @@ func encodeUint64s(all ...uint64) (b []byte) {
 
 func uint64At(b []byte, i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 
-// OpenLog reads the log in a store, which is empty for a new member.
+// OpenLog loads the log stored in db. For a new member, pass an empty db.
 func OpenLog(db *storage.DB) (*Log, error) {
 	l := &Log{db: db}
 	var bad error
@@ -85,18 +88,18 @@ func OpenLog(db *storage.DB) (*Log, error) {
 			end += int64(len(val[9:])) + entryBytes
 			l.slots = append(l.slots, slot{term: uint64At(val, 0), end: end})
 		default:
-			bad = fmt.Errorf("%w: after entry %d it has the row %x", storage.ErrDamaged, l.last(), key)
+			bad = fmt.Errorf("%w: entry %d is followed by unexpected key %x", storage.ErrDamaged, l.last(), key)
 		}
 		return bad == nil
 	})
 	if l.cached = len(l.slots); err != nil || bad != nil {
-		return nil, fmt.Errorf("read the cluster's log: %w", errors.Join(err, bad))
+		return nil, fmt.Errorf("read the Raft log: %w", errors.Join(err, bad))
 	}
 	return l, nil
 }
 
-// reconcile makes the log fit a machine that has applied an entry. If it lacks that entry, the machine is a copy of another
-// member's, and nothing in the log counts any more. The vote stays.
+// reconcile aligns the log with the state machine's last applied entry. If the log lacks that entry, the
+// state machine was restored from a snapshot, so reconcile discards all entries but keeps the vote.
 func (l *Log) reconcile(applied EntryID) error {
 	if applied.Index < l.begin.Index {
 		return ErrBehind
@@ -120,7 +123,8 @@ func (l *Log) stateRow() entity.Write {
 	return entity.Write{Key: stateKey, Val: encodeUint64s(l.state.term, l.state.vote, l.state.commit)}
 }
 
-// write stores what some messages of raft ask for, with one fsync. A commit alone is not worth one.
+// write persists the entries and hard state in Raft's storage messages with a single fsync. It skips the
+// write if only the commit index changed.
 func (l *Log) write(asked []*pb.Message) error {
 	var writes []entity.Write
 	promised, last := false, l.Last().Index
@@ -130,7 +134,7 @@ func (l *Log) write(asked []*pb.Message) error {
 			l.state = hardState{m.GetTerm(), m.GetVote(), m.GetCommit()}
 		}
 		for _, e := range m.Entries {
-			if e.GetIndex() <= last { // Another leader has other entries here.
+			if e.GetIndex() <= last { // Truncate the entries that conflict with the new leader's.
 				writes = append(writes, entity.Write{Key: entryKey(e.GetIndex()), End: entryKey(last + 1)})
 			}
 			val := append(binary.BigEndian.AppendUint64(make([]byte, 0, 9+len(e.Data)), e.GetTerm()), byte(e.GetType()))
@@ -157,7 +161,7 @@ func (l *Log) write(asked []*pb.Message) error {
 	return nil
 }
 
-// add adds the slot of an entry, in place of all from its index on. l.mu is held.
+// add appends a slot for e, replacing any slots at or after its index. The caller must hold l.mu.
 func (l *Log) add(e *pb.Entry) {
 	l.slots = l.slots[:e.GetIndex()-l.begin.Index-1]
 	s := slot{term: e.GetTerm(), end: int64(len(e.Data)) + entryBytes, entry: e}
@@ -170,7 +174,7 @@ func (l *Log) add(e *pb.Entry) {
 	}
 }
 
-// trim drops the entries up to one.
+// trim deletes all entries up to and including index through.
 func (l *Log) trim(through uint64) error {
 	l.mu.Lock()
 	from := l.begin.Index + 1
@@ -187,7 +191,8 @@ func (l *Log) trim(through uint64) error {
 	return l.db.Commit([]entity.Write{{Key: entryKey(from), End: entryKey(through + 1)}, row, l.stateRow()})
 }
 
-// TrimIndex returns the last entry after which the log has more than so many bytes, or the last one that it has dropped.
+// TrimIndex returns the highest index that can be trimmed while retaining more than the given number of
+// bytes. If the log is too short, it returns the last trimmed index.
 func (l *Log) TrimIndex(bytes int64) uint64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -200,7 +205,7 @@ func (l *Log) TrimIndex(bytes int64) uint64 {
 
 func (l *Log) last() uint64 { return l.begin.Index + uint64(len(l.slots)) }
 
-// Last returns the last entry that is durable.
+// Last returns the ID of the last durable entry.
 func (l *Log) Last() EntryID {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -210,7 +215,7 @@ func (l *Log) Last() EntryID {
 	return EntryID{l.last(), l.slots[len(l.slots)-1].term}
 }
 
-// LastTrimmed returns the last entry that it has dropped.
+// LastTrimmed returns the ID of the last entry removed by log compaction.
 func (l *Log) LastTrimmed() EntryID {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -238,7 +243,8 @@ func (l *Log) Term(index uint64) (uint64, error) {
 	return l.slots[index-l.begin.Index-1].term, nil
 }
 
-// Entries implements raft.Storage: it returns those in [from, to), and after the first only as many as have so many bytes.
+// Entries implements raft.Storage. It returns entries in [from, to) up to a total size of most bytes, but
+// always at least one entry.
 func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -266,8 +272,8 @@ func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 	return all, nil
 }
 
-// EntriesAfter yields the data of all entries after one, committed or not, with whether they change the members. It is for the last
-// survivor of a group: any of them may have been acknowledged.
+// EntriesAfter calls yield for every entry after applied, including uncommitted entries. It is used to
+// recover from a loss of quorum, when any entry may have been acknowledged to a client.
 func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 	if err := l.reconcile(applied); err != nil {
 		return err
@@ -290,7 +296,7 @@ func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 // raftStorage implements raft.Storage by adding the membership to a Log.
 type raftStorage struct {
 	*Log
-	members *pb.ConfState // guarded by the Member's mu
+	members *pb.ConfState // guarded by Member.mu
 	fail    func(error)
 }
 
@@ -299,17 +305,18 @@ func (g *raftStorage) InitialState() (*pb.HardState, *pb.ConfState, error) {
 	return &pb.HardState{Term: new(g.state.term), Vote: new(g.state.vote), Commit: new(g.state.commit)}, g.members, nil
 }
 
-// Snapshot implements raft.Storage. It only says where the log begins.
+// Snapshot implements raft.Storage. The snapshot contains no data, only the membership and the position at
+// which the log starts.
 func (g *raftStorage) Snapshot() (*pb.Snapshot, error) {
 	begin := g.LastTrimmed()
 	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &begin.Index, Term: &begin.Term, ConfState: g.members}}, nil
 }
 
-// Entries reports a disk that cannot be read, at which raft only panics.
+// Entries implements raft.Storage. It reports disk errors to g.fail, because etcd's Raft would only panic.
 func (g *raftStorage) Entries(from, to, most uint64) ([]*pb.Entry, error) {
 	all, err := g.Log.Entries(from, to, most)
 	if err != nil && err != raft.ErrCompacted && err != raft.ErrUnavailable {
-		g.fail(fmt.Errorf("read the cluster's log: %w", err))
+		g.fail(fmt.Errorf("read the Raft log: %w", err))
 	}
 	return all, err
 }

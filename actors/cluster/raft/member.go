@@ -15,98 +15,105 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Message goes from one member to another. It may be lost, late, or come twice.
+// Message is a Raft message between members. The network may drop, delay or duplicate it.
 type Message = pb.Message
 
-// An Entry is one that is committed.
+// Entry is a committed log entry.
 type Entry struct {
 	EntryID
-	Data  []byte // empty in the first one of each term
-	Local any    // what its proposal came with, on the member that has made it, unless that was told ErrLost
+	Data  []byte // empty in the first entry of each term
+	Local any    // the value passed to Propose; nil on other members and after ErrLost
 }
 
 // StateMachine is the state that Raft replicates.
 type StateMachine interface {
-	// Apply applies an entry, and stores its place with it, all or nothing. It need not be durable yet.
+	// Apply atomically applies an entry and records its EntryID. The result does not have to be durable
+	// until Sync.
 	Apply(Entry) error
-	// Sync makes all durable that was applied.
+	// Sync makes all applied entries durable.
 	Sync() error
 }
 
-// Config describes a member. Its functions must not block, and must not call the Member.
+// Config configures a Member. Its callbacks must not block or call the Member.
 type Config struct {
 	ID      uint64
 	Log     *Log
 	Machine StateMachine
 
-	// The machine's last entry, and the members at that moment.
+	// Applied is the state machine's last applied entry. Voters and Learners are the membership as of that
+	// entry.
 	Applied          EntryID
 	Voters, Learners []uint64
 
 	Send    func(*Message)
-	Changed func()      // the leader or the term has changed, or this member has begun to lead
-	Fail    func(error) // the member has ended: with ErrBehind or ErrRolledBack, or because of its disk
+	Changed func()      // called when Status.Term, Leader or Leading changes
+	Fail    func(error) // called when the member stops with ErrBehind, ErrRolledBack or a disk error
 
 	Mutant mutant.Switch // for tests
 }
 
 var (
-	// ErrLost is the result of a proposal if this member does not lead any more. It may still be committed.
-	ErrLost = errors.New("this node does not lead any more")
-	// ErrBehind ends a member that needs entries which the leader has dropped.
-	ErrBehind = errors.New("this node is too far behind, and needs a copy of the store")
-	// ErrRolledBack ends a member whose log lacks entries that it has confirmed.
-	ErrRolledBack = errors.New("this node has less than it has confirmed: its folder is from an earlier time")
+	// ErrLost is a proposal's result if this member is no longer the leader. The entry may still be
+	// committed.
+	ErrLost = errors.New("this node is no longer the leader")
+	// ErrBehind stops a member that needs entries that the leader has already compacted.
+	ErrBehind = errors.New("this node is too far behind and needs a snapshot of the store")
+	// ErrRolledBack stops a member whose log is missing entries that it has acknowledged.
+	ErrRolledBack = errors.New("this node was rolled back to an earlier state and is missing acknowledged writes")
 )
 
 const (
-	// TickEvery is the unit of all times of a group.
+	// TickEvery is the duration of one Raft tick.
 	TickEvery = 50 * time.Millisecond
-	// A leader sends heartbeats ten times a second. Without any for half a second to a second, a member asks for votes.
+	// The leader sends a heartbeat every 100 ms. The election timeout is randomized between 500 ms and 1
+	// second.
 	heartbeatTicks = 2
 	electionTicks  = 10
-	// stuckTicks is how long a leader may wait for its own disk before it hands over. 2 s: the slowest sound disks need less.
+	// stuckTicks is how long a leader waits for a stalled disk write before it transfers leadership. Even
+	// slow disks take less than these 2 seconds when healthy.
 	stuckTicks = 40
 
-	// maxMessageBytes bounds the entries of one message, except for the first. 1 MiB: heartbeats wait behind it for 10 ms at 1 Gbit/s.
+	// maxMessageBytes limits the total size of the entries in a message, although a single entry may
+	// exceed it. A full message delays heartbeats by about 10 ms at 1 Gbit/s.
 	maxMessageBytes = 1 << 20
-	// maxInFlight bounds the messages with entries that a follower has not confirmed.
+	// maxInFlight limits the unacknowledged append messages per follower.
 	maxInFlight = 256
 )
 
-// A Member is this node's part of a group.
+// Member is the local member of a Raft group.
 type Member struct {
 	cfg             Config
 	log             raftStorage
-	writes, applies chan struct{} // wake the goroutines of Run
+	writes, applies chan struct{} // wake Run's goroutines
 
-	mu        sync.Mutex // guards what is below; see unlock
+	mu        sync.Mutex // guards the fields below; see unlock
 	node      *raft.RawNode
 	status    Status
 	ended     bool
 	toWrite   []*pb.Message
 	toApply   []*pb.Message
-	deferred  []*pb.Message // for each member the last one that waits for an entry to be applied; see send
-	writing   int           // for how many ticks Write has been at work, from 1; 0: it is not
+	deferred  []*pb.Message // latest commit update per follower, held until applied locally; see send
+	writing   int           // 1 plus the ticks spent in the current Write; zero when idle
 	callbacks []func()
 
-	held      []*proposal // raft takes none while the lead is handed over
+	held      []*proposal // proposals queued during a leadership transfer
 	proposed  map[uint64]*proposal
-	appended  uint64 // the last entry that raft has asked to write
+	appended  uint64 // index of the last entry queued for writing
 	reads     readQueue
 	splitVote splitVote
 	trim      struct{ wanted, synced uint64 }
 }
 
-// Status says where a member stands.
+// Status is a member's Raft state at one point in time.
 type Status struct {
 	Term    uint64
-	Leader  uint64 // 0: none is known
-	Leading bool   // this member leads, and has applied all entries of earlier terms
+	Leader  uint64 // zero if unknown
+	Leading bool   // this member is the leader and has applied all entries from earlier terms
 	Applied EntryID
 }
 
-// Start continues a member where its log and its machine are.
+// Start returns a member that resumes from the log and state machine in cfg. It returns ErrBehind if the
+// state machine is older than the start of the log.
 func Start(cfg Config) (*Member, error) {
 	cfg.Log.mutant = cfg.Mutant
 	if err := cfg.Log.reconcile(cfg.Applied); err != nil {
@@ -122,7 +129,7 @@ func Start(cfg Config) (*Member, error) {
 		ID: cfg.ID, Storage: &m.log, Applied: cfg.Applied.Index, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
 		MaxSizePerMsg: maxMessageBytes, MaxInflightMsgs: maxInFlight, MaxInflightBytes: cacheBytes, MaxCommittedSizePerReady: cacheBytes,
 		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, AsyncStorageWrites: true, StepDownOnRemoval: true,
-		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}, // It would log the data of entries.
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}, // Raft's log messages could contain user data.
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
@@ -130,19 +137,19 @@ func Start(cfg Config) (*Member, error) {
 	m.mu.Lock()
 	defer m.unlock()
 	if slices.Equal(cfg.Voters, []uint64{cfg.ID}) {
-		_ = m.node.Campaign() // If it cannot yet, it does after the usual time.
+		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
 	return m, nil
 }
 
-// Status returns where the member stands.
+// Status returns the member's current status.
 func (m *Member) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.status
 }
 
-// Tick lets time pass.
+// Tick advances the member's logical clock by one tick.
 func (m *Member) Tick() {
 	m.mu.Lock()
 	defer m.unlock()
@@ -164,7 +171,7 @@ func (m *Member) Tick() {
 	m.tickReads()
 }
 
-// Step takes a message of another member.
+// Step processes a message from another member.
 func (m *Member) Step(msg *Message) {
 	m.mu.Lock()
 	defer m.unlock()
@@ -176,18 +183,19 @@ func (m *Member) Step(msg *Message) {
 		if kind == pb.MsgVote {
 			m.noteCandidate(msg)
 		}
-		_ = m.node.Step(msg) // It refuses those of members that it does not know.
+		_ = m.node.Step(msg) // Raft rejects messages from unknown members.
 	}
 }
 
-// Unreachable says that messages to a member were lost, so that the leader does not go on as if they had arrived.
+// Unreachable reports that messages to a member were lost, so that the leader stops pipelining entries to
+// it.
 func (m *Member) Unreachable(id uint64) {
 	m.mu.Lock()
 	defer m.unlock()
 	m.node.ReportUnreachable(id)
 }
 
-// end ends the member. m.mu is held.
+// end stops the member and reports a non-nil err to Config.Fail. The caller must hold m.mu.
 func (m *Member) end(err error) {
 	if m.ended {
 		return
@@ -200,14 +208,14 @@ func (m *Member) end(err error) {
 	}
 }
 
-// Stop ends the member. Whatever waits for it fails.
+// Stop stops the member and fails all pending proposals and reads.
 func (m *Member) Stop() {
 	m.mu.Lock()
 	defer m.unlock()
 	m.end(nil)
 }
 
-// unlock hands out the work that raft has found, unlocks mu, and then calls those who wait for results.
+// unlock processes Raft's pending Ready batches, releases m.mu, and then runs the queued callbacks.
 func (m *Member) unlock() {
 	m.drain()
 	then := m.callbacks
@@ -246,7 +254,7 @@ func (m *Member) noteLeader() {
 func (m *Member) route(msg *pb.Message) {
 	switch msg.GetTo() {
 	case raft.LocalAppendThread:
-		if msg.Snapshot != nil { // The log has not got the entry at which the leader's begins.
+		if msg.Snapshot != nil { // The leader has compacted entries that this member needs.
 			m.end(ErrBehind)
 			return
 		}
@@ -259,16 +267,17 @@ func (m *Member) route(msg *pb.Message) {
 		m.toApply = append(m.toApply, msg)
 		wake(m.applies)
 	case m.cfg.ID:
-		_ = m.node.Step(msg) // It is raft's own.
+		_ = m.node.Step(msg) // Raft always accepts its own messages.
 	default:
 		if m.send(msg); msg.GetType() == pb.MsgSnap {
-			m.node.ReportSnapshot(msg.GetTo(), raft.SnapshotFailure) // So that it is sent again until the member has its copy.
+			m.node.ReportSnapshot(msg.GetTo(), raft.SnapshotFailure) // Makes Raft retry until the follower has fetched a snapshot.
 		}
 	}
 }
 
-// send lets no follower apply an entry before its leader has. Otherwise the follower could acknowledge something, and the
-// leader answer the next command from a machine that lacks it. Entries and heartbeats do not wait for that.
+// send sends msg without letting the follower apply an entry before the leader does. Otherwise a follower
+// could acknowledge a write that the leader's next command does not see. Appends and heartbeats are sent
+// immediately with a capped commit index; messages that only advance the commit index are deferred.
 func (m *Member) send(msg *pb.Message) {
 	switch kind, applied := msg.GetType(), m.status.Applied.Index; {
 	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Mutant.Is(mutant.FollowerAhead):
@@ -281,7 +290,7 @@ func (m *Member) send(msg *pb.Message) {
 	m.cfg.Send(msg)
 }
 
-// sendDeferred sends the messages that have waited for the entries that are applied now.
+// sendDeferred retries the deferred messages after the applied index has advanced.
 func (m *Member) sendDeferred() {
 	early := m.deferred
 	m.deferred = nil
@@ -293,6 +302,6 @@ func (m *Member) sendDeferred() {
 func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
-	default: // It has been told, and has not looked yet.
+	default: // A wakeup is already pending.
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"kith/actors/mutant"
 )
 
-// ErrChanging refuses a change of the members while another one is not applied yet.
-var ErrChanging = errors.New("the members are being changed; try again")
+// ErrChanging is the result of a membership change proposed before the previous change was applied.
+var ErrChanging = errors.New("another membership change is in progress; try again")
 
-// A Role is what a member is to the group.
+// Role is a member's role in the Raft group.
 type Role uint8
 
-// The roles. A learner gets all entries, and has no vote.
+// Member roles. A learner replicates the log but does not vote.
 const (
 	Removed Role = iota
 	Learner
@@ -36,15 +36,17 @@ type proposal struct {
 	done   func(error)
 }
 
-// Propose adds an entry if this member leads in a term. It calls done with nil when the entry is applied here, or with ErrLost.
-// So whatever has begun in one term can write nothing in another, without a lock and without a clock.
+// Propose appends an entry if this member is the leader in the given term. It calls done with nil once the
+// entry is applied locally, or with ErrLost. The term acts as a fencing token: work started in one term
+// cannot write in another.
 func (m *Member) Propose(term uint64, data []byte, local any, done func(error)) {
 	m.mu.Lock()
 	defer m.unlock()
 	m.propose(&proposal{term: term, data: data, local: local, done: done})
 }
 
-// ProposeRoleChange is Propose for an entry that also gives one member another role. Only one may be on its way.
+// ProposeRoleChange is like Propose, but the entry also changes the role of member id. Only one change may
+// be in progress at a time.
 func (m *Member) ProposeRoleChange(term, id uint64, role Role, data []byte, done func(error)) {
 	m.mu.Lock()
 	defer m.unlock()
@@ -62,7 +64,7 @@ func (m *Member) propose(p *proposal) {
 	}
 	err := raft.ErrProposalDropped
 	switch {
-	case len(m.held) > 0: // It must not overtake them.
+	case len(m.held) > 0: // Queue behind the held proposals to preserve order.
 	case p.change != nil:
 		err = m.node.ProposeConfChange(p.change)
 	default:
@@ -80,7 +82,7 @@ func (m *Member) complete(p *proposal, err error) {
 	m.callbacks = append(m.callbacks, func() { p.done(err) })
 }
 
-// completeThrough concludes the proposals up to an entry.
+// completeThrough completes all proposals up to and including the given index.
 func (m *Member) completeThrough(through uint64) {
 	for _, index := range slices.Sorted(maps.Keys(m.proposed)) {
 		if p := m.proposed[index]; index <= through {
@@ -90,7 +92,7 @@ func (m *Member) completeThrough(through uint64) {
 	}
 }
 
-// failProposals fails all proposals.
+// failProposals completes all pending proposals with ErrLost.
 func (m *Member) failProposals() {
 	for _, index := range slices.Sorted(maps.Keys(m.proposed)) {
 		m.complete(m.proposed[index], ErrLost)
@@ -102,8 +104,9 @@ func (m *Member) failProposals() {
 	m.held = nil
 }
 
-// TransferLeadership asks another voter to lead: the one of some that has most of the log, or without any, of all. It reports
-// whether it has asked one. If that does not lead within half a second, this member goes on.
+// TransferLeadership starts a transfer to the most up-to-date of the given voters, or of all voters if
+// among is nil. It reports whether a transfer was started. If the transfer does not finish within 500 ms,
+// this member remains the leader.
 func (m *Member) TransferLeadership(among ...uint64) bool {
 	m.mu.Lock()
 	defer m.unlock()

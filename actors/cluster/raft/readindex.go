@@ -12,11 +12,11 @@ import (
 // readQueue batches linearizable reads. One ReadIndex request serves all waiting readers; the
 // leader confirms its leadership with a majority before it answers.
 type readQueue struct {
-	waiting  []func(bool) // have come since the last question
+	waiting  []func(bool) // reads that arrived after the current request was sent
 	asking   []func(bool)
-	first    uint64 // the number of the first question for them
-	number   uint64 // of the last question; begins anywhere, so that answers from before a restart do not count
-	ticks    int    // since the first one
+	first    uint64 // number of the first request for the reads in asking
+	number   uint64 // number of the latest request; starts at random, so responses from before a restart are ignored
+	ticks    int    // ticks since the first request
 	answered []confirmedReads
 }
 
@@ -27,20 +27,20 @@ type confirmedReads struct {
 }
 
 const (
-	// readRetryTicks is when a question counts as lost.
+	// readRetryTicks is the interval at which an unanswered ReadIndex request is resent.
 	readRetryTicks = 4
-	// maxReadTicks is how long a read waits. 5 s: several elections.
+	// maxReadTicks is the read timeout. Its 5 seconds allow for several elections.
 	maxReadTicks = 100
 )
 
 func newReadQueue() readQueue {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // It never fails.
+	_, _ = rand.Read(b[:]) // rand.Read never fails.
 	return readQueue{number: binary.BigEndian.Uint64(b[:]) >> 1}
 }
 
-// ReadIndex calls done with true when this member has applied everything that was committed before the call, on
-// any member. It calls it with false if that is not certain after five seconds.
+// ReadIndex calls done(true) once this member has applied every entry that was committed before the call.
+// It calls done(false) if that cannot be confirmed within 5 seconds.
 func (m *Member) ReadIndex(done func(sure bool)) {
 	m.mu.Lock()
 	defer m.unlock()
@@ -56,7 +56,7 @@ func (m *Member) ReadIndex(done func(sure bool)) {
 	}
 }
 
-// requestReadIndex begins a question for those who wait.
+// requestReadIndex sends one ReadIndex request for all waiting reads.
 func (m *Member) requestReadIndex() {
 	r := &m.reads
 	r.asking, r.waiting, r.first, r.ticks = r.waiting, nil, r.number+1, 0
@@ -99,7 +99,7 @@ func (m *Member) tickReads() {
 	case r.ticks > maxReadTicks:
 		m.completeReads(r.asking, false)
 		m.requestReadIndex()
-	case r.ticks%readRetryTicks == 0: // Those who have come since can share it, if earlier answers no longer count.
+	case r.ticks%readRetryTicks == 0: // Newer reads may join the retry if responses to earlier requests are ignored.
 		if r.waiting != nil && m.status.Leader == 0 {
 			r.asking, r.waiting, r.first = append(r.asking, r.waiting...), nil, r.number+1
 		}

@@ -12,7 +12,7 @@ import (
 	"kith/actors/mutant"
 )
 
-// Run ticks, writes and applies until ctx ends. Then it stops the member.
+// Run calls Tick, Write and Apply as needed until ctx is done, and then stops the member.
 func (m *Member) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for work, do := range map[chan struct{}]func() bool{m.writes: m.Write, m.applies: m.Apply} {
@@ -40,7 +40,8 @@ func (m *Member) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Write makes durable what waits for the log, and reports whether there was any.
+// Write persists pending entries and hard state, and performs any pending trim. It reports whether there
+// was work to do.
 func (m *Member) Write() bool {
 	m.mu.Lock()
 	asked, through := m.toWrite, m.trim.synced
@@ -52,9 +53,9 @@ func (m *Member) Write() bool {
 	m.mu.Unlock()
 
 	err := m.log.write(asked)
-	m.finish(asked, err, "write the cluster's log")
+	m.finish(asked, err, "write the Raft log")
 	if err == nil {
-		m.finish(nil, m.log.trim(through), "shorten the cluster's log")
+		m.finish(nil, m.log.trim(through), "compact the Raft log")
 	}
 	m.mu.Lock()
 	defer m.unlock()
@@ -64,7 +65,8 @@ func (m *Member) Write() bool {
 	return true
 }
 
-// finish lets out the messages that have waited for some work.
+// finish delivers the responses that were waiting for a write or an apply. If err is not nil, it stops the
+// member instead.
 func (m *Member) finish(asked []*pb.Message, err error, what string) {
 	m.mu.Lock()
 	defer m.unlock()
@@ -80,7 +82,7 @@ func (m *Member) finish(asked []*pb.Message, err error, what string) {
 	}
 }
 
-// Apply passes the entries that are committed to the machine, and reports whether there was any work.
+// Apply passes committed entries to the state machine. It reports whether there was work to do.
 func (m *Member) Apply() bool {
 	m.mu.Lock()
 	asked, trim := m.toApply, m.trim
@@ -99,13 +101,13 @@ func (m *Member) Apply() bool {
 	if trim.wanted > trim.synced && err == nil && !m.cfg.Mutant.Is(mutant.UnsyncedTrim) {
 		err = m.cfg.Machine.Sync()
 	}
-	m.finish(asked, err, "apply the cluster's log")
+	m.finish(asked, err, "apply the Raft log")
 	m.mu.Lock()
 	defer m.unlock()
 	if m.trim.synced = trim.wanted; trim.wanted > trim.synced {
 		wake(m.writes)
 	}
-	m.completeThrough(m.status.Applied.Index) // Only now does raft accept the next change of the members.
+	m.completeThrough(m.status.Applied.Index) // Must follow finish, or Raft would reject the next membership change.
 	m.releaseReads()
 	return true
 }
@@ -125,7 +127,7 @@ func (m *Member) apply(from *pb.Entry) error {
 	if err := m.cfg.Machine.Apply(e); err != nil {
 		return err
 	}
-	if change != nil { // Otherwise a restart could go back to members that are two changes old, whose majority shares nobody with the new one.
+	if change != nil { // Without a sync, a restart could revert two membership changes, and the old and new quorums might not overlap.
 		if err := m.cfg.Machine.Sync(); err != nil {
 			return err
 		}
@@ -143,7 +145,7 @@ func (m *Member) apply(from *pb.Entry) error {
 	return nil
 }
 
-// entryOf also returns the change of the members, if the entry is one.
+// entryOf decodes a Raft entry. change is nil unless the entry is a membership change.
 func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
 	e = Entry{EntryID: EntryID{from.GetIndex(), from.GetTerm()}, Data: from.Data}
 	if from.GetType() == pb.EntryConfChangeV2 {
@@ -154,7 +156,8 @@ func entryOf(from *pb.Entry) (e Entry, change *pb.ConfChangeV2, err error) {
 	return e, change, err
 }
 
-// Trim has the log drop the entries up to one, as far as they are applied. That happens soon, after a Sync of the machine.
+// Trim schedules log compaction up to index through or the applied index, whichever is lower. The state
+// machine is synced first.
 func (m *Member) Trim(through uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,14 +11,15 @@ import (
 // timeouts for all candidates would keep elections from finishing on slow disks.
 type splitVote struct {
 	term   uint64
-	beaten bool // a rival has a longer log, or the same one and a lower id
-	ticks  int  // since this member has heard of the first rival
+	beaten bool // another candidate has a newer log, or an equal log and a lower ID
+	ticks  int  // ticks since the first competing vote request
 }
 
-// splitVoteTicks is how long a rival has to win. 100 to 150 ms: a vote takes two fsyncs.
+// splitVoteTicks is how long the best candidate waits before it retries. The 100 to 150 ms allow for the
+// two fsyncs of a vote.
 const splitVoteTicks = 3
 
-// noteCandidate is called with each request for a vote, before raft gets it.
+// noteCandidate inspects a vote request for a split vote. Call it before passing the request to Raft.
 func (m *Member) noteCandidate(asks *Message) {
 	now := m.node.BasicStatus()
 	if now.RaftState != raft.StateCandidate || asks.GetTerm() != now.GetTerm() {
@@ -38,6 +39,6 @@ func (m *Member) tickSplitVote() {
 		return
 	}
 	if m.splitVote.ticks++; m.splitVote.ticks == splitVoteTicks && m.node.BasicStatus().RaftState == raft.StateCandidate {
-		_ = m.node.Campaign() // If it cannot, it does after the usual time.
+		_ = m.node.Campaign() // On failure, the election timeout triggers a retry.
 	}
 }

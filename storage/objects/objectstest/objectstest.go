@@ -1,6 +1,5 @@
-// Package objectstest runs a real S3 server for tests: versitygw, in the version that
-// test/s3/go.mod pins. The go command builds it at the first use, which takes minutes, and keeps
-// it in its cache.
+// Package objectstest runs a real S3 server for tests: versitygw, at the version pinned in test/s3/go.mod.
+// The first use builds the server, which takes several minutes; later uses hit the Go build cache.
 package objectstest
 
 import (
@@ -21,22 +20,22 @@ import (
 )
 
 const (
-	// Secret is the secret key of every server, for tests that look for it where it must not be.
+	// Secret is every test server's secret key. It is exported so that tests can check for leaks.
 	Secret = "secret-key-of-the-test"
 	// startTimeout is long enough for a machine that runs many tests at once.
 	startTimeout = time.Minute
 )
 
-// Server is an S3 server on loopback with one empty bucket. It ends with its test.
+// Server is an S3 server on a loopback address, with one empty bucket. It stops when the test ends.
 type Server struct {
 	Config objects.S3Config
-	// Dir is the bucket: the server keeps each object in the file with its name.
+	// Dir is the bucket's directory. Each object is stored in a file named after its key.
 	Dir string
 
 	t       testing.TB
 	root    string
-	process *os.Process   // nil while it is stopped
-	ended   chan struct{} // closed when the process has ended
+	process *os.Process   // nil while the server is stopped
+	ended   chan struct{} // closed when the process exits
 }
 
 // S3 starts a server and returns the settings for it.
@@ -53,7 +52,7 @@ func NewServer(t testing.TB) *Server {
 	}
 	root := t.TempDir()
 	s := &Server{t: t, root: root, Dir: filepath.Join(root, "buckets", "kith")}
-	// On an IP address of its own, no other test takes the port while the server is not running.
+	// Use a random loopback IP, so that no other test can take the port while the server is stopped.
 	free, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 128+rand.IntN(127), rand.IntN(256), 1+rand.IntN(254)))
 	s.must(err)
 	s.must(free.Close())
@@ -66,7 +65,7 @@ func NewServer(t testing.TB) *Server {
 	return s
 }
 
-// Start starts a stopped server again, at the same address and with the same objects.
+// Start restarts a stopped server with the same address and objects.
 func (s *Server) Start() {
 	s.t.Helper()
 	if s.process != nil {
@@ -75,7 +74,7 @@ func (s *Server) Start() {
 	path, err := program()
 	s.must(err)
 	address := strings.TrimPrefix(s.Config.URL, "http://")
-	// With --sidecar it needs no extended attributes, which some file systems lack.
+	// --sidecar avoids extended attributes, which some file systems lack.
 	cmd := exec.Command(path, "--quiet", "--keep-alive", "--port", address, "--access", s.Config.AccessKey, "--secret", Secret,
 		"posix", "--sidecar", filepath.Join(s.root, "attributes"), filepath.Dir(s.Dir))
 	var output bytes.Buffer
@@ -84,8 +83,8 @@ func (s *Server) Start() {
 	s.must(cmd.Start())
 	ended := make(chan struct{})
 	s.process, s.ended = cmd.Process, ended
-	go func() { // It ends with the process.
-		_ = cmd.Wait() // It is always killed.
+	go func() { // Exits with the process.
+		_ = cmd.Wait() // The process is always killed, so an error is expected.
 		close(ended)
 	}()
 	for late := time.After(startTimeout); ; {
@@ -95,9 +94,9 @@ func (s *Server) Start() {
 		}
 		select {
 		case <-ended:
-			s.t.Fatalf("the S3 server has ended:\n%s", &output)
+			s.t.Fatalf("the S3 server exited:\n%s", &output)
 		case <-late:
-			s.t.Fatalf("the S3 server does not listen after %v", startTimeout)
+			s.t.Fatalf("the S3 server did not start listening within %v", startTimeout)
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
@@ -106,13 +105,14 @@ func (s *Server) Start() {
 // Stop kills the server, so that connections are refused.
 func (s *Server) Stop() {
 	if s.process != nil {
-		_ = s.process.Kill() // It may have ended by itself.
+		_ = s.process.Kill() // The process may already have exited.
 		<-s.ended
 		s.process = nil
 	}
 }
 
-// Freeze makes the server silent until thaw is called: it accepts connections and answers nothing.
+// Freeze suspends the server until thaw is called. Connections still succeed, but requests get no
+// response.
 func (s *Server) Freeze() (thaw func()) {
 	s.t.Helper()
 	s.must(s.process.Signal(syscall.SIGSTOP))
@@ -129,9 +129,9 @@ func (s *Server) must(err error) {
 	}
 }
 
-// The folder and the environment are those from before any test could change them.
+// Capture the working directory and environment before any test can change them.
 var (
-	startDir, _ = os.Getwd() // Without it, commands run in the current folder.
+	startDir, _ = os.Getwd() // On error, commands run in the current directory.
 	startEnv    = os.Environ()
 )
 

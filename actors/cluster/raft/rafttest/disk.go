@@ -14,17 +14,17 @@ import (
 	"kith/storage"
 )
 
-// A Disk has the files of one store, and knows which of their bytes are synced.
+// Disk is an in-memory disk for one store. It tracks which bytes have been synced.
 type Disk struct {
-	FS *vfs.MemFS // the store is in the folder db
+	FS *vfs.MemFS // the store is in the directory "db"
 
-	atSync  func() // is called once, in the next fsync of the store's log
-	syncing bool   // it has not returned
+	atSync  func() // called once, during the next WAL fsync
+	syncing bool   // atSync is running
 }
 
 const (
 	folder = "db"
-	// sectorBytes is what a disk writes completely or not at all.
+	// sectorBytes is the size of an atomic disk write.
 	sectorBytes = 512
 )
 
@@ -49,11 +49,12 @@ func (d *Disk) hook() {
 	}
 }
 
-// clone returns a disk with what is synced.
+// clone returns a new disk that contains only the synced data.
 func (d *Disk) clone() *Disk { return &Disk{FS: d.FS.CrashClone(vfs.CrashCloneCfg{})} }
 
-// cut returns what a power cut leaves of an open store. Pebble hands unsynced groups to the disk whenever it likes. So
-// that the seed alone decides, the power fails inside an fsync, when the disk has them all and has promised nothing.
+// cut returns the disk as it would be after a power failure. Pebble writes unsynced batches at
+// unpredictable times. To stay deterministic, the failure happens during an fsync, when every batch has
+// been written but is not yet durable.
 func (d *Disk) cut(db *storage.DB, rng *rand.Rand) (left *Disk, err error) {
 	if d.syncing {
 		return d.torn(rng)
@@ -64,7 +65,7 @@ func (d *Disk) cut(db *storage.DB, rng *rand.Rand) (left *Disk, err error) {
 	return left, errors.Join(err, failed)
 }
 
-// torn returns a disk with what is synced, and with some sectors of the rest of the store's log.
+// torn returns a disk with the synced data and a random subset of the WAL's unsynced sectors.
 func (d *Disk) torn(rng *rand.Rand) (*Disk, error) {
 	left := d.clone()
 	names, err := left.FS.List(folder)

@@ -7,7 +7,8 @@ import (
 	"kith/actors/cluster/raft"
 )
 
-// faults are what happens to a node in a storm. Each ends by itself within seconds. It reports whether it has happened.
+// faults lists the faults that the simulation injects. Each heals within a few simulated seconds. do
+// reports whether the fault could be injected.
 var faults = []struct {
 	name   string
 	weight int
@@ -15,7 +16,7 @@ var faults = []struct {
 }{
 	{"power cuts", 3, func(n *Node) bool { n.CutPower(n.downtime()); return true }},
 	{"power cuts", 2, func(n *Node) bool { n.crashOnSync = true; return true }},
-	{"power cuts of all", 1, func(n *Node) bool { n.CutAllPower(); return true }},
+	{"cluster-wide power cuts", 1, func(n *Node) bool { n.CutAllPower(); return true }},
 	{"partitions", 4, func(n *Node) bool { return n.partition(true, true) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.partition(true, false) }},
 	{"one-way partitions", 1, func(n *Node) bool { return n.partition(false, true) }},
@@ -29,14 +30,14 @@ var faults = []struct {
 	{"lost disks", 2, (*Node).loseDiskAtWorstTime},
 }
 
-// StartFaults begins faults, which go on until StopFaults.
+// StartFaults injects random faults until StopFaults is called.
 func (w *Sim) StartFaults() {
 	w.faultsActive = true
 	w.After(w.RandDuration(time.Second), w.injectFault)
 	w.After(0, w.manageMembers)
 }
 
-// StopFaults begins no more faults.
+// StopFaults stops injecting faults. Faults in progress heal on their own.
 func (w *Sim) StopFaults() {
 	w.faultsActive = false
 	for _, n := range w.Nodes() {
@@ -44,7 +45,7 @@ func (w *Sim) StopFaults() {
 	}
 }
 
-// FaultsActive reports whether faults are going on.
+// FaultsActive reports whether faults are being injected.
 func (w *Sim) FaultsActive() bool { return w.faultsActive }
 
 func (w *Sim) injectFault() {
@@ -82,14 +83,15 @@ func (w *Sim) downtime() time.Duration {
 	return w.duration()
 }
 
-// CutAllPower cuts the power of all nodes for a moment.
+// CutAllPower cuts the power to all nodes for up to a second.
 func (w *Sim) CutAllPower() {
 	for _, n := range w.Nodes() {
 		n.CutPower(w.RandDuration(time.Second))
 	}
 }
 
-// partition separates a node, and perhaps some with it, from the others.
+// partition isolates n, and sometimes a second node, from the rest of the group. out and in select the
+// directions to block.
 func (n *Node) partition(out, in bool) bool {
 	d, side := n.duration(), []uint64{n.ID}
 	if n.OneIn(3) {
@@ -113,7 +115,7 @@ func (w *Sim) anyID() uint64 {
 	return all[w.Rand.IntN(len(all))]
 }
 
-// breakLink separates two nodes, which both still reach the others.
+// breakLink disconnects n from one random member. Both can still reach the rest of the group.
 func (n *Node) breakLink() bool {
 	other, d := n.anyID(), n.duration()
 	n.block(n.ID, other, d)
@@ -129,7 +131,8 @@ func (n *Node) trimAll() bool {
 	return true
 }
 
-// loseDiskAtWorstTime takes a follower's disk at the worst moment: only it and the leader have the last entries, and the leader's power fails.
+// loseDiskAtWorstTime destroys a follower's disk while only that follower and the leader have the latest
+// entries. It may then cut the leader's power as well.
 func (n *Node) loseDiskAtWorstTime() bool {
 	leader, w := n.Leader(), n.Sim
 	if leader == nil || leader == n || !w.canSpare(n) {
@@ -149,7 +152,8 @@ func (n *Node) loseDiskAtWorstTime() bool {
 	return true
 }
 
-// canSpare reports whether the others can go on without a node, whoever they think the members are.
+// canSpare reports whether the group can lose n. All other members must be running and must have applied
+// the latest membership change.
 func (w *Sim) canSpare(n *Node) bool {
 	members := w.history.members
 	return len(members.Voters) >= 3 && w.changeIsOver() && !slices.ContainsFunc(members.all(), func(id uint64) bool {
@@ -169,10 +173,10 @@ func (w *Sim) loseDisk(n *Node) {
 	w.After(w.Latency(), func() { w.start(s) })
 }
 
-// A change is the last one of the members that was proposed.
+// change tracks the most recently proposed membership change.
 type change struct {
-	term uint64 // 0: there was none
-	over bool   // it is known to be applied or refused
+	term uint64 // zero if no change was proposed
+	over bool   // known to be applied or rejected
 }
 
 func (w *Sim) changeIsOver() bool {
@@ -197,11 +201,11 @@ func (w *Sim) join() bool {
 	if !w.assign(uint64(len(w.servers)+1), raft.Learner) {
 		return false
 	}
-	w.newServer(nil).retired = true // Until it is a member.
+	w.newServer(nil).retired = true // Cleared once the node is a member.
 	return true
 }
 
-// manageMembers does what the operator and the leader do about the members, again and again.
+// manageMembers periodically adds, promotes and removes members, as an operator and the leader would.
 func (w *Sim) manageMembers() {
 	w.After(100*time.Millisecond, w.manageMembers)
 	members := w.history.members
@@ -210,7 +214,7 @@ func (w *Sim) manageMembers() {
 		case is && s.rows == nil:
 			s.retired, s.rows, s.needs = false, NewDisk(), w.history.changed
 			w.start(s)
-		case !is && s.node != nil && w.OneIn(10): // Until then it disturbs the others.
+		case !is && s.node != nil && w.OneIn(10): // Let a removed node disrupt the group for a while.
 			s.retired = true
 			s.node.end()
 		}
@@ -227,7 +231,7 @@ func (w *Sim) manageMembers() {
 	}
 }
 
-// assign asks the leader to give another member a role, and reports whether it has.
+// assign makes the leader propose a new role for member id. It reports whether the change was proposed.
 func (w *Sim) assign(id uint64, role raft.Role) bool {
 	leader := w.Leader()
 	if leader == nil || leader.ID == id || leader.frozen > w.now {

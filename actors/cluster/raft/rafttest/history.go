@@ -11,13 +11,13 @@ import (
 	"kith/storage"
 )
 
-// history has what any member has done so far.
+// history records the actions of all members, for checking Raft's safety properties.
 type history struct {
-	entries []raft.Entry         // that were applied, from raft.First on
+	entries []raft.Entry         // applied entries, starting at raft.First
 	leaders map[uint64]uint64    // by term
 	votes   map[[2]uint64]uint64 // by term and voter
-	members Members              // after the last entry
-	changed uint64               // the entry that has made them so
+	members Members              // as of the last entry
+	changed uint64               // index of the last membership change
 }
 
 func newHistory(members Members) history {
@@ -43,7 +43,7 @@ func (n *Node) noteApplied(e raft.Entry) {
 	}
 }
 
-// noteMembers follows the changes of the members.
+// noteMembers records any membership change made by the entry at index.
 func (n *Node) noteMembers(index uint64) error {
 	h := &n.history
 	if index < n.Last().Index || n.change.term == 0 {
@@ -52,7 +52,7 @@ func (n *Node) noteMembers(index uint64) error {
 	_, members, err := n.app.Read(n.DB)
 	if !slices.Equal(members.Voters, h.members.Voters) || !slices.Equal(members.Learners, h.members.Learners) {
 		n.Tracef("the members are %+v", members)
-		n.Counts["changes of the members"]++
+		n.Counts["membership changes"]++
 		h.members, h.changed = members, index
 	}
 	return err
@@ -73,17 +73,17 @@ func (n *Node) noteStatus(s raft.Status) {
 	}
 }
 
-// noteSent checks that a member keeps what it has promised.
+// noteSent checks that a member never votes twice in a term or returns to an earlier term after a restart.
 func (n *Node) noteSent(m *raft.Message) {
 	kind := m.GetType()
 	if kind == pb.MsgPreVote && m.GetTerm() <= n.promisedBefore {
-		n.Fail("node %d would stand for term %d, and was in term %d before it restarted", n.ID, m.GetTerm(), n.promisedBefore)
+		n.Fail("node %d campaigned for term %d, but had reached term %d before its restart", n.ID, m.GetTerm(), n.promisedBefore)
 	}
 	if kind != pb.MsgVoteResp && kind != pb.MsgAppResp || m.GetReject() || kind == pb.MsgAppResp && m.GetIndex() == 0 {
 		return
 	}
 	if n.server.promised = max(n.server.promised, m.GetTerm()); m.GetTerm() < n.promisedBefore {
-		n.Fail("node %d answers in term %d, and was in term %d before it restarted", n.ID, m.GetTerm(), n.promisedBefore)
+		n.Fail("node %d responded in term %d, but had reached term %d before its restart", n.ID, m.GetTerm(), n.promisedBefore)
 	}
 	if kind != pb.MsgVoteResp {
 		return
@@ -98,9 +98,10 @@ func (n *Node) noteSent(m *raft.Message) {
 	}
 }
 
-// Settle waits until the App is done and all members have applied everything, and compares their stores.
+// Settle runs until done returns true and all members have applied every entry, and then checks that their
+// stores are identical.
 func (w *Sim) Settle(what string, done func() bool) {
-	if !w.Await(what, done) || !w.Await("all members have everything", w.converged) {
+	if !w.Await(what, done) || !w.Await("all members have applied every entry", w.converged) {
 		return
 	}
 	leader := w.Leader()

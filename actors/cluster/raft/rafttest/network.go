@@ -9,17 +9,17 @@ import (
 	"kith/actors/cluster/raft"
 )
 
-// network says until when each of its faults lasts.
+// network holds the state of the simulated network. All times are virtual.
 type network struct {
-	blocked map[[2]uint64]time.Duration // from one member to another
-	bad     time.Duration               // messages are lost, late and doubled
-	arrives map[[2]uint64]time.Duration // the last message that has kept its place
+	blocked map[[2]uint64]time.Duration // end of the partition, by sender and receiver
+	bad     time.Duration               // until this time, messages are dropped, delayed and duplicated
+	arrives map[[2]uint64]time.Duration // arrival time of the last in-order message on each link
 }
 
-// Reaches reports whether what one member sends gets to another.
+// Reaches reports whether the link from one member to another is currently up.
 func (w *Sim) Reaches(from, to uint64) bool { return w.network.blocked[[2]uint64{from, to}] <= w.now }
 
-// Latency returns how long something is on its way: as between the zones of one region.
+// Latency returns a random one-way latency of 0.2 to 1.2 ms, typical of availability zones in one region.
 func (w *Sim) Latency() time.Duration { return 200*time.Microsecond + w.RandDuration(time.Millisecond) }
 
 func (w *Sim) block(from, to uint64, d time.Duration) {
@@ -29,7 +29,7 @@ func (w *Sim) block(from, to uint64, d time.Duration) {
 	w.network.blocked[[2]uint64{from, to}] = w.now + d
 }
 
-// send is raft.Config.Send.
+// send implements raft.Config.Send.
 func (n *Node) send(m *raft.Message) {
 	if n.ended {
 		return
@@ -58,7 +58,8 @@ func (n *Node) send(m *raft.Message) {
 	n.deliver(m, n.network.arrives[way]-n.now)
 }
 
-// lateness is mostly enough to be overtaken, and sometimes enough for an election or a restart.
+// lateness returns a random message delay. It is usually long enough to reorder messages, and sometimes
+// spans an election or a restart.
 func (w *Sim) lateness() time.Duration {
 	if w.OneIn(3) {
 		return w.RandDuration(3 * time.Second)

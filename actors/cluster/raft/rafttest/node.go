@@ -13,39 +13,39 @@ import (
 type server struct {
 	id        uint64
 	rows, log *Disk
-	node      *Node  // nil: it is off
-	needs     uint64 // an entry that a copy of the store must have before it can start; 0: it needs none
-	retired   bool   // it never starts again
-	promised  uint64 // the highest term in which it has voted or confirmed entries
+	node      *Node  // nil while powered off
+	needs     uint64 // minimum index of the snapshot needed to start; zero if none is needed
+	retired   bool   // never restarts
+	promised  uint64 // highest term in which the member voted or acknowledged entries
 }
 
-// A Node is a member from one start to its end.
+// Node is one run of a member, from startup to crash or shutdown.
 type Node struct {
 	*Sim
 	ID     uint64
 	DB     *storage.DB
 	Member *raft.Member
 
-	// The App may set these.
-	Changed func() // is called soon after raft.Config.Changed
-	Ended   func() // is called when the node has ended
+	// Optional callbacks, set by the App.
+	Changed func() // called shortly after raft.Config.Changed
+	Ended   func() // called when the node stops
 
 	server          *server
 	logStore        *storage.DB
 	log             *raft.Log
 	machine         raft.StateMachine
 	applied         uint64
-	promisedBefore  uint64       // the server's, at the start
-	offered         raft.EntryID // where the leader's log begins, if that has said so
+	promisedBefore  uint64       // server.promised at startup
+	offered         raft.EntryID // position of the latest snapshot offered by a leader
 	tasks           []*Task
 	writer, applier *Task
 	ended           bool
 
-	slow, frozen time.Duration // until when its disk is slow, and nothing of it runs
-	crashOnSync  bool          // its power fails in its next fsync
+	slow, frozen time.Duration // end times of the slow-disk and process-pause faults
+	crashOnSync  bool          // cut the power during the next fsync
 }
 
-var errEnded = errors.New("the node has ended")
+var errEnded = errors.New("the node has stopped")
 
 func (w *Sim) newServer(rows *Disk) *server {
 	s := &server{id: uint64(len(w.servers) + 1), rows: rows, log: NewDisk()}
@@ -53,10 +53,10 @@ func (w *Sim) newServer(rows *Disk) *server {
 	return s
 }
 
-// Node returns a member that runs, or nil.
+// Node returns the member with the given ID, or nil if it is not running.
 func (w *Sim) Node(id uint64) *Node { return w.servers[id-1].node }
 
-// Nodes returns all that run.
+// Nodes returns all running nodes.
 func (w *Sim) Nodes() (all []*Node) {
 	for _, s := range w.servers {
 		if s.node != nil {
@@ -66,7 +66,7 @@ func (w *Sim) Nodes() (all []*Node) {
 	return all
 }
 
-// Leader returns the node that leads in the highest term, or nil.
+// Leader returns the leader with the highest term, or nil.
 func (w *Sim) Leader() (leader *Node) {
 	term := uint64(0)
 	for _, n := range w.Nodes() {
@@ -77,7 +77,7 @@ func (w *Sim) Leader() (leader *Node) {
 	return leader
 }
 
-// SwitchOn starts a member whose power was cut, earlier than planned.
+// SwitchOn restarts a powered-off member ahead of schedule.
 func (w *Sim) SwitchOn(id uint64) { w.start(w.servers[id-1]) }
 
 func (w *Sim) start(s *server) {
@@ -90,7 +90,7 @@ func (w *Sim) start(s *server) {
 	}
 	n := &Node{Sim: w, ID: s.id, server: s, promisedBefore: s.promised}
 	if err := n.open(); err != nil {
-		w.Fail("node %d does not start: %w", s.id, err)
+		w.Fail("node %d failed to start: %w", s.id, err)
 		return
 	}
 	s.node = n
@@ -98,7 +98,8 @@ func (w *Sim) start(s *server) {
 	n.After(w.RandDuration(raft.TickEvery), n.tick)
 }
 
-// fetch replaces the rows of a server by the leader's, or by any node's while none leads, if that has enough of them.
+// fetch installs a snapshot from the leader, or from a random node if there is no leader. It returns false
+// if that node is unavailable or too far behind.
 func (w *Sim) fetch(s *server) bool {
 	from := w.Leader()
 	if all := w.Nodes(); from == nil && len(all) > 0 {
@@ -107,7 +108,7 @@ func (w *Sim) fetch(s *server) bool {
 	if from == nil || from.applied < s.needs || from.server.rows.syncing || !w.Reaches(from.ID, s.id) || !w.Check(from.DB.Sync()) {
 		return false
 	}
-	w.Tracef("node %d gets a copy from node %d", s.id, from.ID)
+	w.Tracef("node %d fetches a snapshot from node %d", s.id, from.ID)
 	w.Counts["copies"]++
 	s.rows, s.needs = from.server.rows.clone(), 0
 	return true
@@ -139,13 +140,13 @@ func (n *Node) open() (err error) {
 	return err
 }
 
-// Disk returns the one with the node's rows.
+// Disk returns the disk that holds the node's state machine.
 func (n *Node) Disk() *Disk { return n.server.rows }
 
-// Running reports whether the node has not ended.
+// Running reports whether the node is still running.
 func (n *Node) Running() bool { return !n.ended }
 
-// After runs f later, unless the node has ended by then.
+// After runs f after d of virtual time, unless the node has stopped by then.
 func (n *Node) After(d time.Duration, f func()) {
 	n.Sim.After(d, func() {
 		switch {
@@ -158,7 +159,8 @@ func (n *Node) After(d time.Duration, f func()) {
 	})
 }
 
-// SchedulingDelay returns how long a goroutine waits for its turn. In a storm that is sometimes long.
+// SchedulingDelay returns a random goroutine scheduling delay. While faults are active, it is occasionally
+// much longer.
 func (w *Sim) SchedulingDelay() time.Duration {
 	if w.faultsActive && w.OneIn(50) {
 		return w.RandDuration(50 * time.Millisecond)
@@ -166,7 +168,7 @@ func (w *Sim) SchedulingDelay() time.Duration {
 	return w.RandDuration(100 * time.Microsecond)
 }
 
-// Wake has the member look for work. It must be called after each call of the Member that may have made some.
+// Wake wakes the write and apply tasks. Call it after any Member method that may have queued work.
 func (n *Node) Wake() {
 	n.writer.Wake()
 	n.applier.Wake()
@@ -196,7 +198,7 @@ func (n *Node) apply(t *Task) {
 	}
 }
 
-// sync lets the time of an fsync pass.
+// sync simulates the latency of an fsync.
 func (n *Node) sync(t *Task) {
 	takes := time.Millisecond + n.RandDuration(2*time.Millisecond)
 	if n.slow > n.now {
@@ -243,23 +245,23 @@ func (n *Node) changed() {
 	}
 }
 
-// failed does what a server does when its member has ended.
+// failed handles raft.Config.Fail as a real server would.
 func (n *Node) failed(err error) {
 	switch {
 	case errors.Is(err, raft.ErrBehind):
 		if term, err := n.log.Term(n.offered.Index); err == nil && term == n.offered.Term {
-			n.Fail("node %d asks for a copy of the store, although its log has the entry %v", n.ID, n.offered)
+			n.Fail("node %d requested a snapshot, but its log contains entry %v", n.ID, n.offered)
 		}
 		n.server.needs = max(n.applied+1, n.log.LastTrimmed().Index)
 		n.CutPower(n.RandDuration(100 * time.Millisecond))
-	case errors.Is(err, raft.ErrRolledBack) && n.EmptyReturns: // It has noticed, this time.
+	case errors.Is(err, raft.ErrRolledBack) && n.EmptyReturns: // The member detected its data loss.
 		n.CutPower(time.Second)
 	default:
 		n.Fail("node %d has failed: %w", n.ID, err)
 	}
 }
 
-// CutPower cuts the power of a node for some time. A Task must not call it.
+// CutPower crashes the node and restarts it after the given time. It must not be called from a Task.
 func (n *Node) CutPower(off time.Duration) {
 	s := n.server
 	if n.Tracef("node %d is off for %v", n.ID, off); s.rows.syncing || s.log.syncing {
@@ -273,7 +275,7 @@ func (n *Node) CutPower(off time.Duration) {
 	}
 }
 
-// end ends a node without anybody hearing of it.
+// end stops the node without notifying its peers.
 func (n *Node) end() {
 	n.ended, n.server.node = true, nil
 	n.Member.Stop()

@@ -11,12 +11,12 @@ import (
 )
 
 var (
-	onlySeed  = flag.Uint64("seed", 0, "run the simulation with this seed alone, and print what happens")
+	onlySeed  = flag.Uint64("seed", 0, "run only this seed, and print its trace")
 	firstSeed = flag.Uint64("first", 1, "the first seed")
-	timeBox   = flag.Duration("for", 0, "how long to try further seeds")
+	timeBox   = flag.Duration("for", 0, "keep running more seeds for this long")
 )
 
-// Counts say how often each thing has happened.
+// Counts holds named counters of simulation events.
 type Counts map[string]int
 
 func (c Counts) String() string {
@@ -27,11 +27,11 @@ func (c Counts) String() string {
 	return strings.Join(all, ", ")
 }
 
-// Long reports whether the flags ask for more than the usual seeds.
+// Long reports whether the -for flag requests an extended run.
 func Long() bool { return *timeBox > 0 }
 
-// Seeds runs a simulation with some seeds, and with more until the time of the flag -for is over. If one fails, it prints
-// the command that repeats it, in which pkg is the test's package.
+// Seeds runs a simulation with at least the given number of seeds, and continues with more until the -for
+// duration has passed. On failure, it prints a command that reproduces the run in package pkg.
 func Seeds(t *testing.T, pkg string, least int, run func(Options) error) {
 	if *onlySeed != 0 {
 		if err := run(Options{Seed: *onlySeed, Trace: t.Logf}); err != nil {

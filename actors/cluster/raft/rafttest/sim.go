@@ -2,7 +2,7 @@
 // the network, disks and clock are simulated. One task runs at a time, chosen by a seed.
 //
 // A [Sim] checks the invariants of any state machine: members apply the same entries, each term has
-// one leader, votes and acknowledgements survive restarts, and stores converge after faults. An
+// one leader, votes and acknowledgments survive restarts, and stores converge after faults. An
 // [App] adds a state machine, its clients and their checks.
 //
 // A seed reproduces its run, with one exception: Pebble's own random numbers affect when it rotates
@@ -27,30 +27,31 @@ import (
 	"kith/storage"
 )
 
-// Members says who is in a group.
+// Members lists the IDs of a group's voters and learners.
 type Members struct{ Voters, Learners []uint64 }
 
 // App is the replicated application under test.
 type App interface {
-	// Found makes a store the first snapshot of a group.
+	// Found initializes a store as the group's first snapshot.
 	Found(*storage.DB, Members) error
-	// Read returns the last entry that a store has, and the members at that moment.
+	// Read returns a store's last applied entry and the membership as of that entry.
 	Read(*storage.DB) (raft.EntryID, Members, error)
-	// Encode returns the data of an entry that changes the members.
+	// Encode returns the payload of a membership change entry.
 	Encode(Members) []byte
-	// Start returns the machine of a node that is starting. Its Member is set when the next event runs.
+	// Start returns the state machine for a starting node. Node.Member is not set until after Start
+	// returns.
 	Start(*Node) (raft.StateMachine, error)
 }
 
-// Options describe a run.
+// Options configures a simulation run.
 type Options struct {
 	Seed   uint64
-	Voters int    // at the beginning; 0: the seed decides
-	Counts Counts // gets what has happened; may be nil
+	Voters int    // initial number of voters; zero means random
+	Counts Counts // receives event counts; may be nil
 	Trace  func(format string, args ...any)
 
 	Mutant mutant.ID
-	// EmptyReturns is a mutant of the operator's procedure: a member that has lost its disk comes back under its old id.
+	// EmptyReturns simulates an operator error: a member that lost its disk restarts with its old ID.
 	EmptyReturns bool
 }
 
@@ -65,14 +66,14 @@ type Sim struct {
 	serial uint64
 	digest hash.Hash64
 
-	servers      []*server // the one with id 1 first
-	first        *Disk     // the rows with which the group was founded
+	servers      []*server // indexed by ID minus 1
+	first        *Disk     // the group's initial snapshot
 	network      network
 	history      history
 	change       change
 	faultsActive bool
 
-	failure  error // the first one; what happens after it does not count
+	failure  error // the first failure; later failures are ignored
 	panicked bool
 }
 
@@ -85,11 +86,11 @@ func New(t *testing.T, o Options) *Sim {
 	return &Sim{Options: o, Rand: rand.New(rand.NewPCG(o.Seed, 1)), digest: fnv.New64a()}
 }
 
-// Run calls scenario, ends all nodes, and returns the first failure.
+// Run calls scenario, stops all nodes, and returns the first failure.
 func (w *Sim) Run(scenario func()) error {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // A second core would only be woken for each turn of a Task.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Only one Task runs at a time, so more cores only add wakeups.
 	w.guard(scenario)
-	if !w.panicked { // Otherwise a lock may be held.
+	if !w.panicked { // After a panic, a lock may still be held.
 		w.guard(w.switchOff)
 	}
 	return w.failure
@@ -99,7 +100,7 @@ func (w *Sim) guard(f func()) {
 	defer func() {
 		if p := recover(); p != nil {
 			w.panicked = true
-			w.Fail("a panic: %v\n%s", p, debug.Stack())
+			w.Fail("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
 	f()
@@ -113,7 +114,7 @@ func (w *Sim) switchOff() {
 	}
 }
 
-// Found ends the group if there is one, and begins another one with the rows on a disk.
+// Found bootstraps a new group from the store on the given disk, stopping any existing group first.
 func (w *Sim) Found(app App, rows *Disk) {
 	w.switchOff()
 	w.app, w.events, w.servers, w.first, w.network, w.change = app, nil, nil, rows, network{}, change{}
@@ -142,7 +143,7 @@ func (w *Sim) Fail(format string, args ...any) {
 	}
 }
 
-// Check fails if there is an error, and reports whether there is none.
+// Check records a failure if err is not nil. It reports whether err is nil.
 func (w *Sim) Check(err error) bool {
 	if err != nil {
 		w.Fail("%w", err)
@@ -156,7 +157,7 @@ func (w *Sim) Err() error { return w.failure }
 // Tracef adds a line to the trace.
 func (w *Sim) Tracef(format string, args ...any) {
 	line := fmt.Sprintf("%12v ", w.now) + fmt.Sprintf(format, args...)
-	if _, _ = w.digest.Write([]byte(line)); w.Trace != nil { // A hash never fails.
+	if _, _ = w.digest.Write([]byte(line)); w.Trace != nil { // Writing to a hash cannot fail.
 		w.Trace("%s", line)
 	}
 }
@@ -164,24 +165,24 @@ func (w *Sim) Tracef(format string, args ...any) {
 // Digest returns a hash of the trace.
 func (w *Sim) Digest() uint64 { return w.digest.Sum64() }
 
-// Now returns the time since the beginning.
+// Now returns the virtual time since the start of the run.
 func (w *Sim) Now() time.Duration { return w.now }
 
-// RandDuration returns a random time below one.
+// RandDuration returns a random duration in [0, most).
 func (w *Sim) RandDuration(most time.Duration) time.Duration {
 	return time.Duration(w.Rand.Int64N(int64(most)))
 }
 
-// OneIn is true once in n times.
+// OneIn returns true with probability 1/n.
 func (w *Sim) OneIn(n int) bool { return w.Rand.IntN(n) == 0 }
 
-// After runs f later. Events of the same moment run in the order of these calls.
+// After runs f after d of virtual time. Simultaneous events run in the order in which they were scheduled.
 func (w *Sim) After(d time.Duration, f func()) {
 	w.serial++
 	heap.Push(&w.events, event{w.now + d, w.serial, f})
 }
 
-// Advance lets time pass.
+// Advance runs the simulation for d of virtual time.
 func (w *Sim) Advance(d time.Duration) {
 	over := false
 	w.After(d, func() { over = true })
@@ -191,11 +192,12 @@ func (w *Sim) Advance(d time.Duration) {
 // awaitTimeout limits Await, in virtual time.
 const awaitTimeout = time.Minute
 
-// Await runs events until something is true, and reports whether all is well.
+// Await runs events until the condition is true, and fails after awaitTimeout. It returns false if the run
+// has failed.
 func (w *Sim) Await(what string, is func() bool) bool {
 	for end := w.now + awaitTimeout; w.failure == nil && !is(); {
 		if len(w.events) == 0 || w.events[0].at > end {
-			w.Fail("it has not happened within %v that %s%s", awaitTimeout, what, w.describe())
+			w.Fail("timed out after %v waiting until %s%s", awaitTimeout, what, w.describe())
 			break
 		}
 		e := heap.Pop(&w.events).(event)
@@ -219,7 +221,7 @@ type event struct {
 	do     func()
 }
 
-// events is a heap, with the next one first.
+// events is a min-heap ordered by time.
 type events []event
 
 func (e events) Len() int      { return len(e) }

@@ -2,8 +2,9 @@ package rafttest
 
 import "time"
 
-// A Task is work of a node that can wait in the middle, such as in an fsync. It has a goroutine, but runs only while the
-// World waits for it. It is no coroutine of package iter, because Pebble syncs on a goroutine of its own.
+// Task is a cooperatively scheduled goroutine that can block in virtual time, for example during an fsync.
+// It runs only while the Sim waits for it. An iter.Pull coroutine would not work, because Pebble syncs on
+// a separate goroutine.
 type Task struct {
 	node         *Node
 	resume, back chan struct{}
@@ -11,7 +12,7 @@ type Task struct {
 	over         bool
 }
 
-// Go begins a task soon. It must return when the node has ended.
+// Go schedules a new task. work must return once the node has stopped.
 func (n *Node) Go(work func(*Task)) *Task {
 	t := &Task{node: n, resume: make(chan struct{}), back: make(chan struct{})}
 	n.tasks = append(n.tasks, t)
@@ -41,13 +42,14 @@ func (t *Task) yield() bool {
 	return !t.node.ended
 }
 
-// Sleep lets time pass, and reports whether the node still runs.
+// Sleep blocks for d of virtual time. It reports whether the node is still running.
 func (t *Task) Sleep(d time.Duration) bool {
 	t.node.After(d, t.run)
 	return t.yield()
 }
 
-// Wait returns when Wake has been called since it last did, and reports whether the node still runs.
+// Wait blocks until Wake is called, or returns immediately if a wakeup is pending. It reports whether the
+// node is still running.
 func (t *Task) Wait() bool {
 	if t.idle = !t.woken; t.idle {
 		t.yield()
@@ -56,7 +58,7 @@ func (t *Task) Wait() bool {
 	return !t.node.ended
 }
 
-// Wake ends Wait soon.
+// Wake unblocks Wait after a random scheduling delay.
 func (t *Task) Wake() {
 	if t.woken = true; t.idle {
 		t.idle = false
