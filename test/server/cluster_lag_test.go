@@ -135,7 +135,7 @@ func TestClusterFiles_ReconnectedNodeCountsOnlyWithAllFiles(t *testing.T) {
 	incoming := filepath.Join(c.Config.FilesDir(), datadir.Uploads, "incoming")
 	must(t, errors.Join(os.Remove(objectFiles(t, c.Config.FilesDir())["dear bob"]), os.RemoveAll(incoming), os.WriteFile(incoming, nil, 0o600))) // It cannot fetch.
 	servertest.Eventually(t, "a knows that", func() bool {
-		return strings.Contains(a.clusterStatus(), "not ready") || strings.Contains(a.clusterStatus(), "away")
+		return strings.Contains(a.clusterStatus(), "not ready") || strings.Contains(a.clusterStatus(), "down for")
 	})
 	lag.Unlock()
 	servertest.Eventually(t, "c is ready, and cannot be counted on", func() bool {

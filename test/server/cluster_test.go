@@ -256,7 +256,7 @@ func TestCluster_AcceptsWritesWhileMajorityHasSpace(t *testing.T) {
 	b.Close(t)
 	servertest.Eventually(t, "messages are refused", func() bool {
 		_, err := a.Call("ann", "Messages.Send", `{"conversation_id":`+id.String()+`,"content":{"text":{"text":"one more"}}}`)
-		return err != nil && strings.Contains(err.Error(), "the disk is nearly full")
+		return err != nil && strings.Contains(err.Error(), "disk is nearly full")
 	})
 }
 
