@@ -52,7 +52,7 @@ func ReadOwnKey(path string) (ed25519.PrivateKey, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != privateType {
-		return nil, fmt.Errorf("%s contains no %q PEM block", path, privateType)
+		return nil, fmt.Errorf("%s contains no PEM block of type %q", path, privateType)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {

@@ -116,17 +116,17 @@ func TestKeyFile_RejectsInvalid(t *testing.T) {
 	_, err = ReadOwnKey(put("large", strings.Repeat("x", keyfile.MaxBytes+1)))
 	wantError(t, "a large file", err, "larger than")
 	_, err = ReadSecretKey(put("short", "secret\n"))
-	wantError(t, "a short secret", err, "at least 32 bytes, and this has 6")
+	wantError(t, "a short secret", err, "at least 32 bytes, got 6")
 	_, err = ReadSecretKey(put("pem", string(ed)))
 	wantError(t, "a public key as a secret", err, "PEM key")
 	_, err = ReadPublicKey(EdDSA, put("private", string(private)))
-	wantError(t, "a private key", err, "must not be here")
+	wantError(t, "a private key", err, "do not use a private key here")
 	_, err = ReadPublicKey(RS256, put("ed", string(ed)))
 	wantError(t, "a key of another kind", err, "for EdDSA, not for RS256")
 	_, err = ReadPublicKey(EdDSA, put("two", string(ed)+string(ed)))
 	wantError(t, "two keys", err, "more than one")
 	_, err = ReadPublicKey(ES256, put("p384", string(publicPEM(t, p384.Public()))))
-	wantError(t, "another curve", err, "needs P-256")
+	wantError(t, "another curve", err, "requires P-256")
 	if _, err = ReadPublicKey(EdDSA, put("ed", string(ed))); err != nil {
 		t.Error(err)
 	}
@@ -172,7 +172,7 @@ func TestJWKS_SelectsByKeyID(t *testing.T) {
 		}
 	}
 	token := sign(t, jwt.SigningMethodEdDSA, fx.beta, beta, "kid", "enc")
-	if _, _, err := v.Verify(token); err == nil || err.Msg != "the token's key id (kid) is not one of its tenant's keys" {
+	if _, _, err := v.Verify(token); err == nil || err.Reason != "token_key_unknown" {
 		t.Errorf("a key id that does not belong to a signature key: %v", err)
 	}
 }
@@ -184,7 +184,7 @@ var badKeySets = map[string]string{
 	`null`:                     "no key for",
 	`{"keys":{}}`:              "not a JWKS",
 	`{"keys":[{"kty":"new"}]}`: "no key for",
-	`{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}`:                                               "a file of its own",
+	`{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}`:                                               "in separate files",
 	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AA","d":"AA"}]}`:                            "private key",
 	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AA"}]}`:                                     "must be 32 bytes",
 	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"=="}]}`:                                     "base64url",

@@ -85,8 +85,8 @@ func TestReplace_KeepsOldKeysOnError(t *testing.T) {
 	beta.Keys = append(slices.Clone(beta.Keys), fx.alphaWith(2).Keys...) // Alpha's secret.
 	for want, bad := range map[string]Tenant{
 		"no key":               {Name: "alpha", Policy: &fx.policy},
-		"there is no tenant":   {Name: "gamma", Policy: &fx.policy},
-		"two of its keys have": fx.alphaWith(1, 1),
+		"unknown tenant":       {Name: "gamma", Policy: &fx.policy},
+		"two keys share":       fx.alphaWith(1, 1),
 		"have the same secret": beta,
 	} {
 		if _, _, err := fx.verifier.Replace(bad); err == nil || !strings.Contains(err.Error(), want) {

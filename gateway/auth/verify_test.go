@@ -230,7 +230,7 @@ func TestVerify_TenantMustMatchKey(t *testing.T) {
 		sign(t, jwt.SigningMethodEdDSA, fx.beta, claims()),
 		sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims("tenant", "beta")),
 	} {
-		if _, _, err := fx.verifier.Verify(forged); err == nil || err.Msg != "the token's signature is not valid" {
+		if _, _, err := fx.verifier.Verify(forged); err == nil || err.Reason != "token_signature_invalid" {
 			t.Errorf("a token of one tenant with the key of the other: %v", err)
 		}
 	}
@@ -420,26 +420,27 @@ func TestVerify_InvalidTokens(t *testing.T) {
 	}
 }
 
-func TestVerify_ErrorMessages(t *testing.T) {
+func TestVerify_ErrorReasons(t *testing.T) {
 	fx := newFixture(t)
 	bad := badTokens(t, fx)
 	for name, want := range map[string]string{
-		"empty":                    "there is no token",
-		"alg none":                 "the token's signature is not valid",
-		"alg in lower case":        "the token's algorithm is not one of EdDSA, ES256, RS256 and HS256",
-		"payload is no JSON":       "the token is not a JWT",
-		"another audience":         "the token is for another audience",
-		"no expiry":                "the token has no expiry time (claim exp)",
-		"expires too late":         "the token is valid for longer than its tenant allows (720h0m0s)",
-		"not valid yet":            "the token is not valid yet (claim nbf)",
-		"no user":                  "the token's claim sub is missing or not a user id: " + entity.UserIDRule,
-		"no device":                "the token's claim device is missing or not a device: " + entity.DeviceRule,
-		"no tenant":                "the token has no tenant, and this server has several",
-		"no tenant of ours":        "the token's tenant does not exist on this server",
-		"kid of another algorithm": "the token's algorithm is not the algorithm of its key",
-		"unknown extensions":       "the token requires extensions (crit) that this server does not support",
+		"empty":                    "token_required",
+		"alg none":                 "token_signature_invalid",
+		"alg in lower case":        "token_header_invalid: alg header must be EdDSA",
+		"payload is no JSON":       "token_malformed",
+		"another audience":         "token_claim_invalid: aud claim",
+		"no expiry":                "token_claim_invalid: exp claim is required",
+		"expires too late":         "token_lifetime_too_long: 720h",
+		"not valid yet":            "token_not_yet_valid: nbf claim",
+		"no user":                  "token_claim_invalid: sub claim is missing or not valid: " + entity.UserIDRule,
+		"no device":                "token_claim_invalid: device claim is missing or not valid: " + entity.DeviceRule,
+		"no tenant":                "token_claim_invalid: tenant claim is required",
+		"no tenant of ours":        "token_tenant_unknown",
+		"kid of another algorithm": "token_header_invalid: alg header must match",
+		"unknown extensions":       "token_header_invalid: crit header",
 	} {
-		if _, _, err := fx.verifier.Verify(bad[name]); err == nil || err.Msg != want {
+		reason, detail, _ := strings.Cut(want, ": ")
+		if _, _, err := fx.verifier.Verify(bad[name]); err == nil || err.Reason != reason || !strings.Contains(err.Msg, detail) {
 			t.Errorf("%s: %v\nwant %s", name, err, want)
 		}
 	}

@@ -23,7 +23,7 @@ func TestDomains_ReachableBeforeFirstCertificate(t *testing.T) {
 	if got := servedName(t, s, "a.example"); got != "localhost" {
 		t.Errorf("%s is shown", got)
 	}
-	if err := s.Warning(); err == nil || !strings.Contains(err.Error(), "there is no certificate yet (a.example): it is being ordered") {
+	if err := s.Warning(); err == nil || !strings.Contains(err.Error(), "there is no certificate yet (a.example): an order is in progress") {
 		t.Errorf("the warning is %v", err)
 	}
 	s.Reload(certs.Config{Domains: []string{"a.example", "b.example"}, ACMEDirectory: nowhere})
@@ -54,7 +54,7 @@ func TestDomains_ReuseCertificateAfterRestart(t *testing.T) {
 			t.Errorf("%s is shown for %s", got, domain)
 		}
 	}
-	if text := log.take(); strings.Count(text, "another is ordered") != 2 {
+	if text := log.take(); strings.Count(text, "ordering a new one") != 2 {
 		t.Errorf("the log says\n%s", text)
 	}
 }

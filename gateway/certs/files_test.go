@@ -39,20 +39,20 @@ func TestFiles_ReloadOnChange(t *testing.T) {
 			pair pair
 			want string
 		}{
-			{"the certificate without its key", pair{next.cert, goodPair(t, "x").key}, "do not belong together"},
-			{"an empty certificate", pair{nil, next.key}, "has no certificate in PEM, or only a part of one"},
-			{"half a certificate", pair{next.cert[:len(next.cert)/2], next.key}, "has no certificate in PEM, or only a part of one"},
+			{"the certificate without its key", pair{next.cert, goodPair(t, "x").key}, "do not match"},
+			{"an empty certificate", pair{nil, next.key}, "has no certificate in PEM format, or is truncated"},
+			{"half a certificate", pair{next.cert[:len(next.cert)/2], next.key}, "has no certificate in PEM format, or is truncated"},
 			{"an empty key", pair{next.cert, nil}, "has no private key in PEM"},
 			{"half a key", pair{next.cert, next.key[:len(next.key)/2]}, "has no private key in PEM"},
-			{"one that has ended", newPair(t, "x", newKey(t), time.Now().Add(-time.Minute)), "it expired on 1999-12-31 23:59 UTC, and clients refuse it: renew it"},
+			{"one that has ended", newPair(t, "x", newKey(t), time.Now().Add(-time.Minute)), "the certificate expired on 1999-12-31 23:59 UTC, so clients will reject it: renew it"},
 			{"one that is not valid yet", newPair(t, "x", newKey(t), time.Now().Add(9*time.Hour), func(c *x509.Certificate) {
 				c.NotBefore = time.Now().Add(8 * time.Hour)
-			}), "it is not valid before 2000-01-01 08:00 UTC"},
+			}), "is not valid before 2000-01-01 08:00 UTC"},
 		} {
 			c.pair.write(t, files)
 			look()
 			got, text := servedName(t, s, ""), log.take()
-			if got != "first.example" || strings.Count(text, "\n") != 1 || !strings.Contains(text, "the previous certificate stays in use") || !strings.Contains(text, c.want) {
+			if got != "first.example" || strings.Count(text, "\n") != 1 || !strings.Contains(text, "keeping the previous certificate") || !strings.Contains(text, c.want) {
 				t.Errorf("%s: %s is shown, and the log says\n%swant one line with %q", c.name, got, text, c.want)
 			}
 		}
@@ -100,13 +100,13 @@ func TestFiles_UseExpiredAsLastResort(t *testing.T) {
 	newPair(t, "first.example", newKey(t), ended).write(t, files)
 	s, err := certs.New(files, certs.Deps{Log: log.logger(), Metrics: metrics})
 	must(t, err)
-	if text := log.take(); !strings.Contains(text, "level=ERROR") || !strings.Contains(text, "and clients refuse it: renew it") {
+	if text := log.take(); !strings.Contains(text, "level=ERROR") || !strings.Contains(text, "so clients will reject it: renew it") {
 		t.Errorf("the log says %s", text)
 	}
-	if err := files.Check(time.Now()); err == nil || !strings.Contains(err.Error(), "tls.cert: "+files.Cert+": it expired on") {
+	if err := files.Check(time.Now()); err == nil || !strings.Contains(err.Error(), "tls.cert: "+files.Cert+": the certificate expired on") {
 		t.Errorf("a check says %v", err)
 	}
-	if err := s.Warning(); err == nil || !strings.Contains(err.Error(), "(first.example): put a new one into the files") {
+	if err := s.Warning(); err == nil || !strings.Contains(err.Error(), "(first.example): renew the certificate") {
 		t.Errorf("the warning is %v", err)
 	}
 	families, err := metrics.Gather()

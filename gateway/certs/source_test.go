@@ -130,12 +130,12 @@ func TestConfig_Invalid(t *testing.T) {
 		{certs.Config{Cert: "a"}, "tls.key is missing"},
 		{certs.Config{Key: "a"}, "tls.cert is missing"},
 		{certs.Config{Cert: "a", Key: "b", Domains: []string{"example.com"}}, "are both set"},
-		{certs.Config{Domains: []string{"https://example.com"}}, "without scheme"},
-		{certs.Config{Domains: []string{"example.com:443"}}, "without scheme, port"},
+		{certs.Config{Domains: []string{"https://example.com"}}, "without a scheme"},
+		{certs.Config{Domains: []string{"example.com:443"}}, "without a scheme, port"},
 		{certs.Config{Domains: []string{"example.com/"}}, "or path"},
-		{certs.Config{Domains: []string{"bücher.example"}}, "only a name"},
-		{certs.Config{Domains: []string{""}}, "only a name"},
-		{certs.Config{Domains: []string{strings.Repeat("a.", 127) + "com"}}, "only a name"},
+		{certs.Config{Domains: []string{"bücher.example"}}, "use a host name"},
+		{certs.Config{Domains: []string{""}}, "use a host name"},
+		{certs.Config{Domains: []string{strings.Repeat("a.", 127) + "com"}}, "use a host name"},
 		{certs.Config{Domains: []string{"Example.com"}}, "lower case"},
 		{certs.Config{Domains: []string{"192.0.2.1"}}, "an IP address cannot get a certificate"},
 		{certs.Config{Domains: []string{"[2001:db8::1]"}}, "an IP address cannot get a certificate"},
@@ -143,7 +143,7 @@ func TestConfig_Invalid(t *testing.T) {
 		{certs.Config{Domains: make([]string, 21)}, "at most 20"},
 		{certs.Config{Domains: []string{"a.example", "b.example", "a.example"}}, `"a.example" twice`},
 		{certs.Config{ACMEDirectory: "https://ca.example/dir"}, "tls.domains is empty"},
-		{certs.Config{Domains: []string{"example.com"}, ACMEDirectory: "http://ca.example/dir"}, "begins with https://"},
+		{certs.Config{Domains: []string{"example.com"}, ACMEDirectory: "http://ca.example/dir"}, "starts with https://"},
 	} {
 		err := c.config.Validate()
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {

@@ -11,6 +11,7 @@ import (
 	"net/url"
 
 	"kith/actors/entity"
+	"kith/gateway/wire"
 )
 
 // maxReplyBytes limits the size of an HTTP API response. It is well above the maximum page size of 256
@@ -55,7 +56,7 @@ func Cause(err error) error {
 // Problem decodes an error response from the HTTP API (RFC 9457). The result is an *Error only if the
 // request is known to have had no effect.
 func Problem(resp *http.Response, body []byte) error {
-	var p struct{ Code, Detail string }
+	var p wire.ErrorBody
 	if json.Unmarshal(body, &p) != nil || p.Code == "" {
 		return fmt.Errorf("the URL does not point to a Kith server: %s", resp.Status)
 	}
@@ -63,5 +64,5 @@ func Problem(resp *http.Response, body []byte) error {
 	if !ok {
 		return fmt.Errorf("%s (%s)", p.Detail, p.Code)
 	}
-	return refusalOf(code.Wire(), p.Detail, code.Temporary())
+	return refusalOf(code.Wire(), string(body), code.Temporary())
 }

@@ -18,6 +18,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/gateway/client"
 )
 
 const hello = `{"conversation_id":5,"request_id":"r1","content":{"text":{"text":"hello"}}}`
@@ -94,7 +95,7 @@ func TestCall_MapsCodesToStatuses(t *testing.T) {
 	t.Parallel()
 	fx := start(t, nil)
 	for code := entity.Internal; code <= entity.Unknown; code++ {
-		fx.node.answers(refusing(&entity.Error{Code: code, Msg: "a sentence about %v"}))
+		fx.node.answers(refusing(&entity.Error{Code: code, Msg: "a sentence about " + code.String()}))
 		resp, body := do(t, fx.request(t, "Messages.Send", hello))
 		p := wantProblem(t, resp, body, code.HTTP(), code.String())
 		if want := "a sentence about " + code.String(); p.Detail != want {
@@ -424,5 +425,21 @@ func TestCall_HalfClosedConnectionGetsResponse(t *testing.T) {
 	}
 	if !call.Canceled() {
 		t.Error("a caller who got the response still counts as waiting")
+	}
+}
+
+func TestCall_ErrorHasReasonAndParams(t *testing.T) {
+	t.Parallel()
+	fx := start(t, nil)
+	resp, body := do(t, fx.request(t, "Messages.Send", `{"content":{"text":{"txt":"x"}}}`))
+	wantProblem(t, resp, body, http.StatusBadRequest, "invalid")
+	for _, want := range []string{`"reason":"unknown_field"`, `"params":{"field":"content.text.txt","valid_fields":"text, entities"}`} {
+		if !strings.Contains(string(body), want) {
+			t.Errorf("body = %s, want it to contain %s", body, want)
+		}
+	}
+	got, ok := client.Problem(resp, body).(*client.Error)
+	if !ok || got.Reason != "unknown_field" || got.Params["field"] != "content.text.txt" || !strings.HasPrefix(got.Msg, "unknown field") {
+		t.Errorf("the Go client decoded %#v, want the reason, params and message of %s", got, body)
 	}
 }

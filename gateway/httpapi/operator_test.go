@@ -144,7 +144,7 @@ func TestOperator_ReplacesStaleSocket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ListenOperator(path); err == nil || !strings.Contains(err.Error(), "another server listens") {
+	if _, err := ListenOperator(path); err == nil || !strings.Contains(err.Error(), "another server is listening") {
 		t.Errorf("a second server: %v", err)
 	}
 	if err := first.(operatorSocket).UnixListener.Close(); err != nil { // As after a kill: the file stays.

@@ -12,76 +12,77 @@ import (
 	"kith/actors/pb"
 )
 
-// A client follows a person by subscribing to the channel "p:<user id>", which is no log. Nothing
-// of it is stored: the hub knows who follows whom, and asks People.Get as the viewer. It asks
-// again when the log of either of them has an event, or when the person has come or gone, and
-// sends the card to the client if it has changed. So the rules are applied to every card, and a
-// change of them reaches those who are looking.
+// A client subscribes to the channel "p:<user id>" to receive updates of that user's card. The channel has
+// no log. The hub tracks subscriptions in memory and calls People.Get on behalf of each viewer, so privacy
+// rules apply to every update. It refetches a card when either user's log gets an event or the user's
+// presence changes, and sends the card if it differs.
 //
-// Changes only mark what has to be asked. Rounds ask, at most one per roundInterval, and never on an
-// event loop or while events are published.
+// A change only marks cards as stale. They are refetched in rounds, at most once per roundInterval, and
+// never on an event loop or the publishing goroutine.
 
 const (
 	personChannel = "p:"
 	peopleMethod  = "People.Get"
 
-	// roundInterval is the shortest time between two queries about the same person for the same
-	// viewer, except for new subscriptions. Half a second, so that a change of privacy takes
-	// effect within one.
+	// roundInterval is the minimum time between refreshes of a card. It is short enough for a privacy
+	// change to take effect within a second. New subscriptions do not wait for a round.
 	roundInterval = 500 * time.Millisecond
-	// maxViewers bounds the viewers of one person, because each change costs a query for
-	// each of them. Others use People.Get. 1,000 take about 20 ms of CPU time.
+	// maxViewers limits the subscribers to one user's card. Each change costs one query per subscriber, or
+	// about 20 ms of CPU at the limit.
 	maxViewers = 1000
-	// maxCardSubscriptions bounds the memory for all viewers to about 100 MB.
+	// maxCardSubscriptions limits the total number of card subscriptions, which caps their memory at about
+	// 100 MB.
 	maxCardSubscriptions = 1 << 19
-	// maxFollowedWhenBusy applies to each user while half of these are taken, so that a few accounts cannot take the rest. 100: a screen.
+	// maxFollowedWhenBusy is the per-user subscription limit once half of maxCardSubscriptions is in use,
+	// so that a few accounts cannot exhaust the rest. It is enough for one screen of users.
 	maxFollowedWhenBusy = 100
-	// maxCardQueries bounds the queries in progress, except those for new subscriptions. The host
-	// answers them in turns with those of clients, and a storm of changes must not fill its lines.
+	// maxCardQueries limits concurrent background refreshes. They share the host's queues with client
+	// queries, which a burst of changes must not crowd out.
 	maxCardQueries = 8
-	// maxQueriesPerRound bounds those of one viewer, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
+	// maxQueriesPerRound limits one viewer's refresh queries per round, since they are not charged to the
+	// viewer's rate limit. It covers 1,000 cards, or cards from 20 groups.
 	maxQueriesPerRound = 20
 )
 
 // cardTracker tracks subscriptions to profile cards and schedules their refresh.
 type cardTracker struct {
-	method *entity.Method // People.Get; nil: no feature has cards
+	method *entity.Method // People.Get, or nil if it is not registered
 	seed   maphash.Seed
-	count  atomic.Int64 // all follows; while it is 0, nobody has to lock mu
-	next   atomic.Int64 // the next round does not begin before this, in Unix milliseconds
+	count  atomic.Int64 // total subscriptions; lets callers skip mu when there are none
+	next   atomic.Int64 // earliest start of the next round, in Unix milliseconds
 
-	mu       sync.Mutex // guards the fields below and those of viewers; held for less than 0.1 ms
+	mu       sync.Mutex // guards the fields below and all viewers; held for under 0.1 ms
 	viewers  map[userKey]*viewer
-	of       map[userKey][]*cardSubscription // by the person who is followed
-	changed  map[userKey]struct{}            // people whose log or presence has changed since the last round
-	queue    []*viewer                       // who has stale cards
-	deferred []*viewer                       // who of them has to wait for the next round
-	rounds   int                             // that have begun
-	inFlight int                             // queries in progress for which no client waits
-	overload bool                            // the backend refuses queries in this round
+	of       map[userKey][]*cardSubscription // keyed by the card's owner
+	changed  map[userKey]struct{}            // users whose log or presence changed since the last round
+	queue    []*viewer                       // viewers with stale cards
+	deferred []*viewer                       // viewers that reached maxQueriesPerRound
+	rounds   int                             // number of rounds started
+	inFlight int                             // background queries in flight
+	overload bool                            // the backend rejected a query during this round
 }
 
-// A viewer is a user who follows people, on any of their devices.
+// A viewer holds one user's card subscriptions across all their devices.
 type viewer struct {
 	caller   entity.Caller
-	follows  map[uint64]*cardSubscription // by the number of the person
-	stale    []*cardSubscription          // whose cards have to be asked for
-	waiting  int                          // subscribe commands without a reply
+	follows  map[uint64]*cardSubscription // keyed by the card owner's number
+	stale    []*cardSubscription          // subscriptions that need a refresh
+	waiting  int                          // number of pending subscribe commands
 	inFlight bool                         // a query is in progress
-	queued   bool                         // cardTracker.queue or cardTracker.deferred has it
-	round    int                          // of their latest query from the queue
-	asked    int                          // such queries in that round
+	queued   bool                         // in cardTracker.queue or cardTracker.deferred
+	round    int                          // round in which the viewer was last dequeued
+	asked    int                          // number of background queries in that round
 }
 
 // cardSubscription is one viewer's subscription to one user's card.
 type cardSubscription struct {
 	by       *viewer
-	user     string             // id of the person
-	via      uint64             // the group in which both may be acquainted, or 0
+	user     string             // user id of the card's owner
+	via      uint64             // a shared group that may grant access to the card, or 0
 	card     uint64             // hash of the latest card
-	sessions []*Session         // of the viewer, which receive the card
-	waiting  []pendingSubscribe // subscribe commands without a reply; one for each session at most
-	stale    bool               // by.stale has it
+	sessions []*Session         // the viewer's subscribed sessions
+	waiting  []pendingSubscribe // pending subscribe commands, at most one per session
+	stale    bool               // listed in by.stale
 }
 
 func (f *cardSubscription) person() userKey {
@@ -92,7 +93,7 @@ func (f *cardSubscription) person() userKey {
 // pendingSubscribe is a subscribe command that waits for its first card.
 type pendingSubscribe struct {
 	session   *Session
-	id        uint32 // of the command
+	id        uint32 // command id
 	recovered bool   // the client asked to recover
 }
 
@@ -100,7 +101,7 @@ func (t *cardTracker) init(r *entity.Registry) error {
 	t.seed = maphash.MakeSeed()
 	t.viewers, t.of, t.changed = map[userKey]*viewer{}, map[userKey][]*cardSubscription{}, map[userKey]struct{}{}
 	if ref, _ := r.ParseChannel(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
-		return errors.New("the channels " + personChannel + " are those of people; a kind must have another prefix")
+		return errors.New("the channel prefix " + personChannel + " is reserved for user cards and cannot be used by an entity kind")
 	}
 	if t.method = r.ByName(peopleMethod); t.method == nil {
 		return nil
@@ -111,8 +112,8 @@ func (t *cardTracker) init(r *entity.Registry) error {
 	return nil
 }
 
-// add records that a session follows a person. The caller holds the session's mu, so that the
-// session cannot end meanwhile.
+// add subscribes a session to a user's card. The caller holds the session's mu, so that the session cannot
+// close concurrently.
 func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer, *entity.Error) {
 	me, person := keyOf(w.session.caller), userKey{w.session.caller.Tenant, entity.UserNumber(w.session.caller.Tenant, user)}
 	t.mu.Lock()
@@ -148,7 +149,7 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 	return by, nil
 }
 
-// mark records that the card has to be asked for. The caller holds mu.
+// mark marks the card as stale. The caller holds cardTracker.mu.
 func (f *cardSubscription) mark() {
 	if !f.stale {
 		f.stale = true
@@ -156,8 +157,8 @@ func (f *cardSubscription) mark() {
 	}
 }
 
-// busy reports whether a query for a user is in progress. New subscriptions then share the
-// next one.
+// busy reports whether a viewer has a query in flight, in which case new subscriptions are batched into
+// the next query.
 func (t *cardTracker) busy(k userKey) bool {
 	if t.count.Load() == 0 {
 		return false
@@ -168,10 +169,10 @@ func (t *cardTracker) busy(k userKey) bool {
 	return by != nil && by.inFlight
 }
 
-// leave ends everything that a session follows. The caller holds the session's mu.
+// leave removes all of a session's card subscriptions. The caller holds the session's mu.
 func (t *cardTracker) leave(s *Session) {
 	if t.count.Load() == 0 {
-		return // The usual case.
+		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -182,8 +183,8 @@ func (t *cardTracker) leave(s *Session) {
 	}
 }
 
-// unfollow ends a session's subscription to one person. It returns the ids of subscribe commands
-// that have no reply yet. The caller holds the session's mu.
+// unfollow unsubscribes a session from a user's card, and returns the ids of the subscribe commands that
+// were still pending. The caller holds the session's mu.
 func (t *cardTracker) unfollow(s *Session, user string) (waits []uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -195,7 +196,7 @@ func (t *cardTracker) unfollow(s *Session, user string) (waits []uint32) {
 	return nil
 }
 
-// removeSession removes a session from a follow. The caller holds mu.
+// removeSession removes s from a subscription and returns its pending command ids. The caller holds mu.
 func (t *cardTracker) removeSession(s *Session, f *cardSubscription) (waits []uint32) {
 	i := slices.Index(f.sessions, s)
 	if i < 0 {
@@ -212,7 +213,7 @@ func (t *cardTracker) removeSession(s *Session, f *cardSubscription) (waits []ui
 	return waits
 }
 
-// drop removes a follow without sessions. The caller holds mu.
+// drop deletes a subscription that has no sessions left. The caller holds mu.
 func (t *cardTracker) drop(f *cardSubscription) {
 	person := f.person()
 	delete(f.by.follows, person.number)
@@ -228,8 +229,8 @@ func (t *cardTracker) drop(f *cardSubscription) {
 	t.count.Add(-1)
 }
 
-// markChanged records that something has changed about a user: what others see of them, or whom they
-// see. It is called while events are published, so it does nothing else.
+// markChanged schedules a refresh of a user's card and of the cards that the user is viewing. It runs on
+// the publishing path, so it leaves the work to the next round.
 func (t *cardTracker) markChanged(k userKey) {
 	if t.count.Load() == 0 {
 		return
@@ -241,8 +242,8 @@ func (t *cardTracker) markChanged(k userKey) {
 	}
 }
 
-// affectsCard reports whether an event of a user's log may change a card. Features need not say it:
-// only these frequent events certainly do not.
+// affectsCard reports whether e might change a card. It assumes that any event in a user's log can, except
+// for a few frequent types, so features need not declare this.
 func affectsCard(e *entity.Event) bool {
 	switch e.Body.(type) {
 	case *pb.DialogChanged, *pb.MessagesHidden, *pb.Mentioned, *pb.ActivityChanged, *pb.FavouritesChanged:
@@ -251,7 +252,7 @@ func affectsCard(e *entity.Event) bool {
 	return e.Ref.Kind == pb.Kind_USER && e.Seq != 0
 }
 
-// round marks the cards that may have changed since the last round.
+// round starts a refresh round if one is due, and marks the cards affected by recent changes as stale.
 func (t *cardTracker) round(now time.Time) (begun bool) {
 	if t.count.Load() == 0 || now.UnixMilli() < t.next.Load() {
 		return false
@@ -263,7 +264,7 @@ func (t *cardTracker) round(now time.Time) (begun bool) {
 	t.queue, t.deferred, t.rounds = append(t.queue, t.deferred...), nil, t.rounds+1
 	t.mu.Unlock()
 	for k := range changed {
-		t.markAll(k) // One at a time, so that nobody waits long for mu.
+		t.markAll(k) // Locks mu per user to keep hold times short.
 	}
 	return true
 }
@@ -295,19 +296,19 @@ func (t *cardTracker) enqueue(by *viewer) {
 type cardQuery struct {
 	by        *viewer
 	follows   []*cardSubscription
-	requested bool // a client waits for it
+	requested bool // a subscribe command is waiting for the result
 }
 
-// begin returns the next query for a viewer, unless one is in progress. All of its people
-// have the same group. While a client waits, it has only those whom clients wait for. The caller holds mu.
+// begin builds a viewer's next query, unless one is in flight. A query batches stale cards with the same
+// via group. Cards for pending subscribe commands are fetched first. The caller holds mu.
 func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
 	if by.inFlight || len(by.stale) == 0 {
 		return cardQuery{}, false
 	}
 	by.stale = slices.DeleteFunc(by.stale, func(f *cardSubscription) bool {
 		switch {
-		case len(f.sessions) == 0: // Nobody needs it any more.
-		case by.waiting > 0 && len(f.waiting) == 0: // The others have their pace.
+		case len(f.sessions) == 0: // No longer subscribed.
+		case by.waiting > 0 && len(f.waiting) == 0: // Background refreshes wait for their round.
 			return false
 		case len(q.follows) == entity.MaxPeople || len(q.follows) > 0 && f.via != q.follows[0].via:
 			return false
@@ -330,7 +331,7 @@ func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
 	return q, true
 }
 
-// dequeue returns the next query of the queue, if another one may be in progress.
+// dequeue returns the next background query, if the limits allow one.
 func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -349,14 +350,14 @@ func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
 		if q, ok = t.begin(by); ok {
 			by.asked++
 			return q, true
-		} // Otherwise a query is in progress, and the next one follows it.
+		} // If a query is already in flight, end requeues the viewer.
 	}
 	return cardQuery{}, false
 }
 
-// hash returns a hash of a card. It does not depend on how long ago somebody was last there if the
-// card says that only roughly: otherwise a publication would show when they come back. Nor does it
-// while they are online: that time is stored a moment after they have come, and is no news.
+// hash returns a card's hash for change detection. It ignores an approximate last-seen time, because an
+// update would reveal exactly when the user returned. It also ignores the last-seen time of an online
+// user, which is stored just after they connect and would cause a redundant update.
 func (t *cardTracker) hash(card *pb.PersonItem) uint64 {
 	switch {
 	case card.GetPresence().GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED:
@@ -368,13 +369,13 @@ func (t *cardTracker) hash(card *pb.PersonItem) uint64 {
 	}
 	b, err := card.MarshalVT()
 	if err != nil {
-		return 0 // The reply could not be encoded either.
+		return 0 // Encoding the reply will fail too.
 	}
 	return maphash.Bytes(t.seed, b)
 }
 
-// storeCard stores the hash of a person's card. It returns the commands that wait for the card and,
-// if it has changed, the other sessions that receive it.
+// storeCard records the result of fetching a card. It returns the pending subscribe commands to answer
+// and, if the card changed, the other sessions to notify.
 func (t *cardTracker) storeCard(f *cardSubscription, sum uint64, err *entity.Error) (waits []pendingSubscribe, hears []*Session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -397,7 +398,7 @@ func (t *cardTracker) storeCard(f *cardSubscription, sum uint64, err *entity.Err
 	return waits, hears
 }
 
-// retry makes the next round ask for a card that a session had no room for.
+// retry makes the next round resend a card that was dropped because a send queue was full.
 func (t *cardTracker) retry(f *cardSubscription) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -405,8 +406,9 @@ func (t *cardTracker) retry(f *cardSubscription) {
 	t.changed[f.person()] = struct{}{}
 }
 
-// end ends the query of a viewer, and returns their next one if a client waits for it. Otherwise they go to the
-// end of the queue, so that a few with thousands of queries hold up nobody. After an overload, the next round continues.
+// end completes a query, and returns the viewer's next query if a subscribe command is pending. Otherwise
+// a viewer with stale cards moves to the back of the queue, so that heavy viewers cannot starve the rest.
+// If the backend is overloaded, refreshes pause until the next round.
 func (t *cardTracker) end(q cardQuery, err *entity.Error) (next cardQuery, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// subscribePerson handles a subscribe command for the channel of a person. The reply has their card.
+// subscribePerson handles a subscribe command for a "p:" channel. The reply contains the user's card.
 func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	user := strings.TrimPrefix(req.Channel, personChannel)
 	var data struct {
@@ -24,7 +24,7 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 		by, refusal = s.hub.cards.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
 	}
 	if refusal != nil {
-		if s.countRefusal() { // Such commands may have cost nothing.
+		if s.countRefusal() { // The command may have bypassed the rate limit.
 			s.fail(id, refusal)
 		}
 		s.unlock()
@@ -39,9 +39,9 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	}
 }
 
-// joinsCardQuery reports whether a command can share a query with others, so that it does not count
-// as a request: a client that has reconnected subscribes to everybody on its screen at once. When a
-// query is full, the next command counts again. The caller holds mu.
+// joinsCardQuery reports whether cmd is a card subscription that can join a batched query, which exempts
+// it from the rate limit. This lets a reconnecting client resubscribe to every user on screen at once. One
+// command per batch is still charged. The caller holds mu.
 func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
 	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.cards.busy(keyOf(s.caller))
 	if free {
@@ -50,7 +50,7 @@ func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
 	return free
 }
 
-// tickPeople asks for the cards that may have changed.
+// tickPeople starts background queries for stale cards.
 func (h *Hub) tickPeople() {
 	for {
 		q, ok := h.cards.dequeue()
@@ -61,7 +61,7 @@ func (h *Hub) tickPeople() {
 	}
 }
 
-// queryCards asks People.Get as the viewer.
+// queryCards calls People.Get on behalf of the viewer.
 func (h *Hub) queryCards(q cardQuery) {
 	req := &pb.GetPeopleRequest{ConversationId: q.follows[0].via, UserIds: make([]string, len(q.follows))}
 	for i, f := range q.follows {
@@ -77,7 +77,7 @@ func (h *Hub) queryCards(q cardQuery) {
 	})
 }
 
-// sendCards sends the cards, and then asks the next query.
+// sendCards delivers the result of q and starts the next query.
 func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 	defer h.flush()
 	var cards []*pb.PersonItem
@@ -106,7 +106,7 @@ func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 	h.tickPeople()
 }
 
-// cardReply answers a subscribe command for a person.
+// cardReply replies to a pending card subscription.
 func (s *Session) cardReply(w pendingSubscribe, card *pb.PersonItem, err *entity.Error) {
 	defer s.recoverPanic()
 	s.mu.Lock()
@@ -119,7 +119,7 @@ func (s *Session) cardReply(w pendingSubscribe, card *pb.PersonItem, err *entity
 	s.reply(&protocol.Reply{Id: w.id, Subscribe: &protocol.SubscribeResult{Data: s.encodeCard(card), WasRecovering: w.recovered}})
 }
 
-// cardPush sends a card that has changed, and reports whether there was room.
+// cardPush queues an updated card. It returns false if the send queue is too full.
 func (s *Session) cardPush(card *pb.PersonItem) (sent bool) {
 	defer s.recoverPanic()
 	s.mu.Lock()
@@ -138,7 +138,7 @@ func (s *Session) cardPush(card *pb.PersonItem) (sent bool) {
 func (s *Session) encodeCard(card *pb.PersonItem) []byte {
 	b, err := s.dialect.Payload.Append(nil, card)
 	if err != nil {
-		panic("session: a card cannot be encoded: " + err.Error())
+		panic("session: cannot encode card: " + err.Error())
 	}
 	return b
 }

@@ -10,18 +10,17 @@ import (
 )
 
 const (
-	// maxPage is the maximum number of events that one read requests. 64 short messages are
-	// about 20 KB. If messages are long, pages become shorter.
+	// maxPage is the maximum number of events per log read, about 20 KB of short messages. The page size
+	// shrinks when a page does not fit in the send queue.
 	maxPage = 64
-	// retryAfter is how long a session waits before it reads again after an overload of the
-	// backend.
+	// retryAfter is the delay before retrying a read when the backend is overloaded.
 	retryAfter = time.Second
 )
 
 // logRead is a backend read of channel positions or of a page of events. A session has at most one
 // in flight.
 type logRead struct {
-	recheck []entity.Ref // read the positions of these channels; nil: read a page of events
+	recheck []entity.Ref // channels whose positions to read; if nil, read a page of events
 	ref     entity.Ref
 	after   uint64
 	head    uint64 // the channel's head when the read began
@@ -40,7 +39,7 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 			unconfirmed++
 		case !c.ending || c.stage != stageKnown || c.lags():
 		case s.ended > s.hub.backend.Published():
-			ending = true // The event that ends the channel is not published yet, and would add it again.
+			ending = true // Keep the channel until its final event is published, or that event would re-add it.
 		default:
 			s.remove(c, unsubscribedLeft)
 		}
@@ -55,7 +54,7 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 		return logRead{}, false
 	}
 	if s.out.room() <= 0 {
-		return logRead{}, false // Flush tries again.
+		return logRead{}, false // Retried after the next Flush.
 	}
 	if wait := s.hub.Requests.ChargeHidden(ratelimit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
 		s.pause(wait)
@@ -75,8 +74,7 @@ func (s *Session) readPositions(unconfirmed int) logRead {
 	return logRead{recheck: refs}
 }
 
-// nextLagging returns the next lagging channel, or nil. Each channel gets one page before
-// any gets a second. The caller holds mu.
+// nextLagging returns the next lagging channel in round-robin order, or nil. The caller holds mu.
 func (s *Session) nextLagging() *channel {
 	from, known := s.search(s.last)
 	if known {
@@ -98,7 +96,7 @@ func (s *Session) nextLagging() *channel {
 	return nil
 }
 
-// read starts a read. The caller does not hold mu.
+// read submits r to the backend. The caller must not hold mu.
 func (s *Session) read(r logRead) {
 	if r.recheck != nil {
 		s.hub.backend.Positions(s.caller, s.gone, r.recheck, s.onPositions)
@@ -107,8 +105,8 @@ func (s *Session) read(r logRead) {
 	s.hub.backend.Replay(s.caller, s.gone, r.ref, r.after, r.limit, func(p entity.Page) { s.onReplay(r, p) })
 }
 
-// onPositions handles the positions of unconfirmed channels. It announces new channels, and
-// removes those that have ended.
+// onPositions handles the result of a position read. It announces new channels and removes unreadable
+// ones.
 func (s *Session) onPositions(all []entity.Position) {
 	defer s.hub.flush()
 	defer s.recoverPanic()
@@ -127,7 +125,7 @@ func (s *Session) onPositions(all []entity.Position) {
 		switch {
 		case p.Err != nil && p.Err.Code.Temporary():
 			s.pause(retryAfter)
-		case c == nil || !c.needsPosition(): // The channel has ended meanwhile.
+		case c == nil || !c.needsPosition(): // The channel was removed during the read.
 		case p.Err == nil:
 			s.applyPosition(c, p)
 		default:
@@ -136,16 +134,16 @@ func (s *Session) onPositions(all []entity.Position) {
 	}
 }
 
-// applyPosition applies the position of a unconfirmed channel. The caller holds mu.
+// applyPosition updates a channel with a newly read position. The caller holds mu.
 func (s *Session) applyPosition(c *channel, p entity.Position) {
 	s.hub.epochs.put(p.Ref, p.Epoch)
 	c.restorePosition(p.Head)
 	if p.RoomAccess != nil && c.watched {
-		s.hub.rooms.enter(p.Ref, s, p.RoomAccess) // They have their seat.
+		s.hub.rooms.enter(p.Ref, s, p.RoomAccess) // Already in the room, so this only updates the block list.
 	}
 	if c.needsRecheck {
 		if c.stage == stageUnannounced && c.head == 0 && (!p.PushToMembers || p.Ended) {
-			s.forget(c) // The conversation is large, so clients subscribe to it themselves, or the user has left again.
+			s.forget(c) // The conversation is large and needs an explicit subscription, or the user has left.
 			return
 		}
 		if c.pos == noPosition {
@@ -174,11 +172,10 @@ func (s *Session) pause(wait time.Duration) {
 	s.schedule()
 }
 
-// frames are used to encode pages. The hub has its own frame for events that are published
-// live.
+// frames pools the Frames that encode replayed events. Live events use Hub.frame.
 var frames = sync.Pool{New: func() any { return new(wire.Frame) }}
 
-// onReplay queues the events of a page for which there is room.
+// onReplay queues as many events from page as fit in the send queue.
 func (s *Session) onReplay(r logRead, page entity.Page) {
 	defer s.hub.flush()
 	defer s.recoverPanic()
@@ -191,8 +188,8 @@ func (s *Session) onReplay(r logRead, page entity.Page) {
 	room := s.out.room()
 	s.mu.Unlock()
 
-	// Only reads move the position of a lagging channel. So the page can be encoded
-	// without the lock, and events that are published meanwhile do not have to wait.
+	// Encode without the lock, so that live delivery is not blocked. This is safe because only reads
+	// advance a lagging channel's position.
 	f, b := frames.Get().(*wire.Frame), getBuffer()
 	name := s.hub.Registry.Channel(r.ref, s.caller.User)
 	taken := 0
@@ -214,7 +211,7 @@ func (s *Session) onReplay(r logRead, page entity.Page) {
 	s.hub.metrics.publications.Add(float64(taken))
 }
 
-// queuePage queues the first events of a page. They are encoded in b.
+// queuePage queues b, which contains the encoded page.Events[:taken].
 func (s *Session) queuePage(r logRead, page entity.Page, b []byte, taken int) {
 	s.mu.Lock()
 	defer s.unlock()
@@ -228,8 +225,8 @@ func (s *Session) queuePage(r logRead, page entity.Page, b []byte, taken int) {
 	}
 }
 
-// readFor returns the channel for which a page was read, or nil if it does not need the
-// page any more. The caller holds mu.
+// readFor returns the channel that r was issued for, or nil if the result is obsolete. The caller holds
+// mu.
 func (s *Session) readFor(r logRead) *channel {
 	c := s.find(r.ref)
 	if s.state != connected || c == nil || c.pos != r.after {
@@ -250,8 +247,8 @@ func (s *Session) advance(c *channel, r logRead, page entity.Page, taken int) {
 		s.page = uint8(min(2*int(s.page), maxPage))
 	}
 	if c.pos == r.after && c.head == r.head {
-		// There is an event, but not for this user. The next event shows the gap and
-		// causes another read.
+		// The remaining events are not visible to this user. Stop reading until the next event reveals the
+		// gap again.
 		c.head = c.pos
 		s.hub.metrics.nothingToRead.Inc()
 	}
@@ -266,7 +263,7 @@ func (s *Session) advance(c *channel, r logRead, page entity.Page, taken int) {
 	}
 }
 
-// onReadError handles an error of a read.
+// onReadError handles a failed page read by retrying, unsubscribing or disconnecting.
 func (s *Session) onReadError(r logRead, err *entity.Error) {
 	s.mu.Lock()
 	defer s.unlock()
@@ -275,9 +272,9 @@ func (s *Session) onReadError(r logRead, err *entity.Error) {
 	switch {
 	case c == nil:
 	case c.id == 0 && err.Code == entity.Expired:
-		s.end(ServerError, "the events that you missed are no longer stored; connect again") // The new session begins at the head.
+		s.end(ServerError, "missed events have expired; reconnect") // The new session starts at the head.
 	case err.Code == entity.Overloaded, err.Code == entity.Exhausted, c.id == 0:
-		// A session cannot continue without the user's own log.
+		// Always retry the user's own log, which a session cannot do without.
 		s.pause(retryAfter)
 	case err.Code == entity.Expired:
 		s.remove(c, unsubscribedExpired)

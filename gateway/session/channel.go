@@ -11,36 +11,37 @@ import (
 	"kith/gateway/wire"
 )
 
-// A channel is a log whose events the session receives. If pos < head, it lags.
+// A channel is a session's subscription to a log. It lags if pos < head.
 type channel struct {
 	id   logID
 	pos  uint64 // the last seq that was queued, or that the client reports as received
-	head uint64 // the last seq that the session has found for the user
-	used uint32 // Session.clock when something was last sent; in stageRequested, when that stage began
+	head uint64 // the last seq known to exist for the user
+	used uint32 // Session.clock at the last delivery, or on entering stageRequested
 
 	stage stage
-	// watched means that the client subscribed to the channel with its own command. Then
-	// the channel also ends when the client unsubscribes.
+	// watched is true if the client subscribed explicitly. Clients can unsubscribe only from watched
+	// channels.
 	watched bool
-	// ending means that the user has left, so nothing comes after head. Once the channel
-	// does not lag, the client gets an `unsubscribe` push.
+	// ending is true if the user has left, so head is their final event. The client gets an unsubscribe
+	// push once it has caught up.
 	ending bool
-	// needsRecheck means that the user may have left, because their own log says so. The
-	// position has to be read to find out.
+	// needsRecheck is true if the user may have lost access. Rereading the position decides whether the
+	// channel stays.
 	needsRecheck bool
 }
 
-// A stage is the state of a channel. Before stageKnown, events only move the head.
+// A stage is a channel's subscription state. Events are sent only in stageKnown. In other stages they just
+// advance the head.
 type stage uint8
 
 const (
-	stageKnown       stage = iota // the client has it
-	stageUnannounced              // the client does not have it yet; it is told once the epoch is loaded, before the first event
-	stageRequested                // the channel was requested, and its position is being read
+	stageKnown       stage = iota // the client knows about the subscription
+	stageUnannounced              // the subscribe push is waiting for the log's epoch
+	stageRequested                // the initial position is being read
 )
 
-// noPosition is the position of a requested channel until an event names the user. From that
-// event on, the user is certain to receive the log.
+// noPosition is a requested channel's position until an event addressed to the user arrives. Such an event
+// proves that the user can read the log from that point.
 const noPosition = math.MaxUint64
 
 func (c *channel) lags() bool { return c.stage != stageRequested && c.pos < c.head }
@@ -85,8 +86,7 @@ func (s *Session) ref(c *channel) entity.Ref {
 	return c.id.of(s.caller.Tenant)
 }
 
-// add adds a channel that the client does not have yet. From then on, the session also
-// receives events that only go to watchers. The caller holds mu.
+// add adds an unannounced channel and registers the session as its subscriber. The caller holds mu.
 func (s *Session) add(ref entity.Ref, pos uint64) *channel {
 	id := idOf(ref)
 	i, _ := s.search(id)
@@ -102,10 +102,9 @@ func (s *Session) request(ref entity.Ref) *channel {
 	return c
 }
 
-// makeRoom removes the least recently active conversations until there is room for n more,
-// and reports whether there is. Watched channels have a limit of their own, so that opening
-// one removes none of the others. Channels whose position is being read are not removed.
-// The caller holds mu.
+// makeRoom evicts the least recently active channels until n more fit, and reports whether it succeeded.
+// Watched and unwatched channels are limited separately, so opening a chat never evicts an automatic
+// subscription. Channels in stageRequested are never evicted. The caller holds mu.
 func (s *Session) makeRoom(n int, watched bool) bool {
 	for {
 		held, idle := 0, -1
@@ -142,8 +141,8 @@ func (s *Session) nextActivity() uint32 {
 	return s.clock
 }
 
-// remove ends a channel, and tells the client if it has the channel. The caller holds mu.
-// c is invalid afterwards.
+// remove deletes a channel, and sends an unsubscribe push if the client knows about it. It invalidates c.
+// The caller holds mu.
 func (s *Session) remove(c *channel, code uint32) {
 	if c.stage == stageKnown {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), code)
@@ -151,8 +150,7 @@ func (s *Session) remove(c *channel, code uint32) {
 	s.forget(c)
 }
 
-// forget ends a channel without telling the client. The caller holds mu. c is invalid
-// afterwards.
+// forget deletes a channel without notifying the client. It invalidates c. The caller holds mu.
 func (s *Session) forget(c *channel) {
 	s.release(c)
 	i, _ := s.search(c.id)
@@ -162,7 +160,7 @@ func (s *Session) forget(c *channel) {
 	}
 }
 
-// forgetAll ends every channel without telling the client. The caller holds mu.
+// forgetAll deletes all channels without notifying the client. The caller holds mu.
 func (s *Session) forgetAll() {
 	for i := range s.channels {
 		s.release(&s.channels[i])
@@ -173,7 +171,7 @@ func (s *Session) forgetAll() {
 	s.channels, s.compact = nil, nil
 }
 
-// release takes the session out of the hub's indexes of a channel. The caller holds mu.
+// release removes the session from the hub's subscriber and room indexes for c. The caller holds mu.
 func (s *Session) release(c *channel) {
 	s.hub.subscribers.remove(s.ref(c), s)
 	if c.watched {
@@ -181,12 +179,12 @@ func (s *Session) release(c *channel) {
 	}
 }
 
-// pushUnsubscribe tells the client that a channel has ended. The caller holds mu.
+// pushUnsubscribe queues an unsubscribe push. The caller holds mu.
 func (s *Session) pushUnsubscribe(name string, code uint32) {
 	s.push(&protocol.Push{Channel: name, Unsubscribe: &protocol.Unsubscribe{Code: code, Reason: unsubscribedReason[code]}})
 }
 
-// announce tells the client about a channel and its position. The caller holds mu.
+// announce queues a subscribe push with the channel's position. The caller holds mu.
 func (s *Session) announce(c *channel, epoch string) {
 	c.stage = stageKnown
 	s.push(&protocol.Push{
@@ -195,14 +193,13 @@ func (s *Session) announce(c *channel, epoch string) {
 	})
 }
 
-// maxConnectingChannels bounds the channels of a session that is connecting. This takes a few
-// milliseconds, in which no channel is removed. For a connected session the limit is
-// max_channels of the policy, which is lower.
+// maxConnectingChannels limits a session's channels during the few milliseconds of connecting, when
+// eviction is disabled. After that, the lower max_channels policy limit applies.
 const maxConnectingChannels = 1000
 
-// deliver handles an event or signal that was just published. named means that it names
-// this user, and does not only go to sessions that have the channel. f is its frame,
-// shared with all other sessions. deliver reports whether f was queued. With crowded it may wait there: see coalesce.go.
+// deliver offers a live event or signal to the session, and reports whether it was queued. f is the
+// event's frame, shared by all sessions. named is true if the audience lists this user explicitly. If
+// crowded is true, the flush may be delayed (see coalesce.go).
 func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) bool {
 	defer s.recoverPanic()
 	s.mu.Lock()
@@ -217,9 +214,8 @@ func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) b
 	}
 }
 
-// deliverSignal queues a signal if there is room; a dropped signal is not sent later. A
-// signal that does not name the user is only queued if the client has the channel. The
-// caller holds mu.
+// deliverSignal queues a signal, or drops it if the send queue is too full. A signal that is not addressed
+// to the user requires an active subscription. The caller holds mu.
 func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool {
 	if s.state != connected {
 		return false
@@ -240,8 +236,8 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 	return true
 }
 
-// deliverEvent queues an event if it is the next one of its channel. If it is not, or if
-// there is no room, the channel lags. The caller holds mu.
+// deliverEvent queues an event if it is next in its channel and fits in the send queue. Otherwise the
+// channel starts to lag, and the event is read from the log later. The caller holds mu.
 func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool {
 	c := s.find(e.Ref)
 	if i := s.compactIndex(e.Ref); i >= 0 {
@@ -257,10 +253,10 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 	case c != nil && e.Seq <= c.head:
 		return false
 	case c != nil && c.ending && !named:
-		return false // The user has left. Only an event that names them means that they are back.
+		return false // The user has left. Only an event addressed to them shows that they rejoined.
 	case c == nil:
 		if !named || e.Ref.Kind == pb.Kind_USER {
-			return false // The session has no channels for the logs of other users.
+			return false // Never subscribe to another user's log.
 		}
 		if c = s.addForEvent(e); c == nil {
 			return false
@@ -276,21 +272,21 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 	return sent
 }
 
-// addForEvent adds the channel of an event that names the user. It ends the session if there are
-// too many channels. The caller holds mu.
+// addForEvent adds the channel for an event addressed to the user. If there are too many channels, it
+// closes the session and returns nil. The caller holds mu.
 func (s *Session) addForEvent(e *entity.Event) *channel {
 	if len(s.channels) >= maxConnectingChannels {
 		s.end(ServerError, "")
 		return nil
 	}
 	if s.state == connected {
-		s.makeRoom(1, false) // If there is no room, the limit is exceeded until some positions are read.
+		s.makeRoom(1, false) // On failure, exceed the limit until pending position reads finish.
 	}
 	return s.add(e.Ref, e.Seq-1)
 }
 
-// send queues the next event of a channel if there is room, and if the client has the
-// channel or can be told about it now. The caller holds mu.
+// send queues a channel's next event, announcing the channel first if necessary. It returns false if the
+// queue is full or the announcement must wait for the epoch. The caller holds mu.
 func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
 	if c.stage == stageUnannounced {
 		epoch, known := s.hub.epochs.get(e.Ref)
@@ -314,8 +310,8 @@ func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
 	return true
 }
 
-// onUserEvent reacts to an event of the user's own log. Usually an event of the conversation
-// itself has already said that the user joined or left. The caller holds mu.
+// onUserEvent updates subscriptions in response to an event in the user's own log. Joins and leaves have
+// usually been handled already, through the conversation's own events. The caller holds mu.
 func (s *Session) onUserEvent(e *entity.Event) {
 	switch body := e.Body.(type) {
 	case *pb.DialogJoined:
@@ -328,10 +324,9 @@ func (s *Session) onUserEvent(e *entity.Event) {
 	}
 }
 
-// onJoined adds the channel of a conversation that has had no event since the user
-// joined. Without the channel, the client would miss the events that come while it is
-// disconnected. If the conversation is large, the channel is removed again when its
-// position is read. The caller holds mu.
+// onJoined subscribes to a newly joined conversation, unless one of its events already did. Without a
+// position in the channel, the client could not recover events after a disconnect. If the conversation
+// turns out to be large, applyPosition removes the channel. The caller holds mu.
 func (s *Session) onJoined(ref entity.Ref) {
 	if s.find(ref) != nil || s.compactIndex(ref) >= 0 || len(s.channels) >= maxConnectingChannels {
 		return
@@ -341,10 +336,9 @@ func (s *Session) onJoined(ref entity.Ref) {
 	c.stage, c.needsRecheck, s.behind = stageUnannounced, true, true
 }
 
-// onLeft handles an event that says that the user has left a conversation. The session
-// may still have the channel, if it read the position before the position showed that the
-// user left. The user may also be back already, so the position has to be read again. The
-// caller holds mu.
+// onLeft schedules a recheck of a conversation that the user has left. The channel may still exist if its
+// position was read before the leave was visible. It cannot simply be removed, because the user may have
+// rejoined. The caller holds mu.
 func (s *Session) onLeft(ref entity.Ref) {
 	c := s.find(ref)
 	if i := s.compactIndex(ref); i >= 0 {

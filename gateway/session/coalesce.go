@@ -5,15 +5,19 @@ import (
 	"time"
 )
 
-// Most of what a delivery costs is its write to the socket. So what goes to a crowd waits for a moment, and the
-// events that follow it share its writes. Whatever else a session has to write meanwhile takes them along.
+// Socket writes dominate the cost of delivery. When an event fans out to many sessions, their flushes are
+// briefly delayed so that subsequent events share the same write. Any other flush in the meantime also
+// sends the delayed events.
 
 const (
-	// coalesceThreshold is how many sessions get an event at once. 64: writing to them takes a quarter of a millisecond.
+	// coalesceThreshold is the number of recipients per event that are flushed without delay. Writing to
+	// them takes about 0.25 ms.
 	coalesceThreshold = 64
-	// coalesceDelay is how long the others wait. 5 ms: about as long as writing to a thousand takes.
+	// coalesceDelay is the flush delay for recipients beyond coalesceThreshold. It is roughly the time
+	// needed to write to 1,000 sockets.
 	coalesceDelay = 5 * time.Millisecond
-	// coalesceShare is the part of a queue's budget that may wait, so that waiting never fills it.
+	// coalesceShare limits delayed data to 1/coalesceShare of the send queue, so that coalescing never
+	// fills the queue.
 	coalesceShare = 8
 )
 
@@ -24,7 +28,7 @@ type delayedFlushes struct {
 	sessions []*Session
 }
 
-// unlockAfterDelivery is unlock for deliver.
+// unlockAfterDelivery is like unlock, but may delay the flush if crowded is true.
 func (s *Session) unlockAfterDelivery(crowded, wasEmpty bool) {
 	if !crowded || s.state != connected || s.behind || s.out.pending() >= s.out.budget/coalesceShare {
 		s.unlock()
@@ -37,7 +41,7 @@ func (s *Session) unlockAfterDelivery(crowded, wasEmpty bool) {
 	}
 }
 
-// delayFlush has a session flushed after coalesceDelay at the latest.
+// delayFlush schedules a flush of s within coalesceDelay.
 func (h *Hub) delayFlush(s *Session) {
 	h.delayed.mu.Lock()
 	h.delayed.sessions = append(h.delayed.sessions, s)

@@ -28,12 +28,12 @@ func (s *Session) Receive(message []byte) {
 	}
 }
 
-// Refuse refuses the commands of a message that was too large and therefore skipped.
+// Refuse replies with an error to each command in an oversized message that the decoder skipped.
 func (s *Session) Refuse(large *wire.OversizeError) {
 	s.hub.metrics.framesIn.Inc()
 	for _, id := range large.IDs {
 		if !s.admit(&protocol.Command{Id: id}, nil) {
-			continue // admit has refused it, or the session has ended.
+			continue // admit already replied, or the session is closed.
 		}
 		s.mu.Lock()
 		s.fail(id, errFrameTooLarge.With(large.Limit))
@@ -48,7 +48,7 @@ func (s *Session) command(cmd *protocol.Command) bool {
 		return s.pong()
 	case cmd.Connect != nil:
 		s.connect(cmd)
-		return true // A second connect ends the session, which the next command notices.
+		return true // If connect closed the session, the next command detects it.
 	}
 	s.mu.Lock()
 	switch s.state {
@@ -76,12 +76,11 @@ func (s *Session) command(cmd *protocol.Command) bool {
 	return true
 }
 
-// maxWaitingBytes bounds the commands that wait until a session is connected. 128 KiB:
-// two messages of the maximum size. After a restart, all clients may be waiting at the
-// same time.
+// maxWaitingBytes limits the size of the commands buffered while a session connects. It is small because
+// all clients connect at once after a restart.
 const maxWaitingBytes = 2 * wire.MaxMessageBytes
 
-// pong handles the answer to a ping.
+// pong handles a client's pong. It returns false if the session is closed.
 func (s *Session) pong() bool {
 	s.mu.Lock()
 	defer s.unlock()
@@ -95,14 +94,14 @@ func (s *Session) pong() bool {
 		s.pongBy = 0
 		s.schedule()
 	case !s.allowRequest(nil):
-		// There was no ping, so this counts as a request.
+		// Unsolicited pongs count against the rate limit.
 		return s.countRefusal()
 	}
 	return true
 }
 
-// countRefusal counts a request that was refused because there were too many. It returns false
-// if that ended the session. The caller holds mu.
+// countRefusal records a rate-limited request. At maxRefusals, it closes the session and returns false.
+// The caller holds mu.
 func (s *Session) countRefusal() bool {
 	s.hub.metrics.limited.Inc()
 	if s.refusals++; s.refusals < maxRefusals {
@@ -112,7 +111,7 @@ func (s *Session) countRefusal() bool {
 	return false
 }
 
-// run runs a command of a session that is connected or has just ended.
+// run executes a command after connect has succeeded. The session may have closed since.
 func (s *Session) run(cmd *protocol.Command) {
 	m := s.hub.Registry.ByName(cmd.GetRpc().GetMethod())
 	if !s.admit(cmd, m) {
@@ -132,8 +131,8 @@ func (s *Session) run(cmd *protocol.Command) {
 	}
 }
 
-// admit checks that a command can be answered, and that the user has not sent too many
-// commands. m is the method that it calls, or nil.
+// admit applies backpressure and rate limits to a command, and reports whether it may run. m is the method
+// being called, or nil.
 func (s *Session) admit(cmd *protocol.Command, m *entity.Method) bool {
 	s.mu.Lock()
 	defer s.unlock()
@@ -147,7 +146,7 @@ func (s *Session) admit(cmd *protocol.Command, m *entity.Method) bool {
 		s.end(Unsupported, "")
 		return false
 	case cmd.Id == 0:
-		s.end(BadRequest, "a command needs an id above 0")
+		s.end(BadRequest, "the command id must be greater than 0")
 		return false
 	case s.joinsCardQuery(cmd), s.allowRequest(m), s.allowUrgent(m):
 		return true
@@ -170,7 +169,7 @@ func (s *Session) runLocal(cmd *protocol.Command) {
 	}
 }
 
-// refresh replaces the token by a new one for the same user and device.
+// refresh replaces the session's token with a new one for the same user and device.
 func (s *Session) refresh(id uint32, req *protocol.RefreshRequest) {
 	caller, lease, err := s.hub.verifier.Verify(req.Token)
 	if err == nil && caller != s.caller {
@@ -185,8 +184,8 @@ func (s *Session) refresh(id uint32, req *protocol.RefreshRequest) {
 	s.connectDevice(lease, &pb.ConnectDeviceRequest{}, func(r entity.Result) { s.finishRefresh(id, lease, r.Err) })
 }
 
-// finishRefresh answers a refresh command whose token is valid. err is set if the device may not
-// stay connected or could not be checked.
+// finishRefresh replies to a refresh command. err is the result of checking the device with
+// Devices.Connect.
 func (s *Session) finishRefresh(id uint32, lease auth.Lease, err *entity.Error) {
 	defer s.hub.flush()
 	if err != nil && s.endIfSignedOut(err) {
@@ -239,13 +238,12 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).ForMethod(m), s.policy, r, s.hub.Now)
 		s.answer(id, m, r)
 		if m.ReadOnly() || r.Err != nil {
-			s.hub.flush() // Released is not called after it.
+			s.hub.flush() // Hub.Released does not follow these results.
 		}
 	})
 }
 
-// overfull reports whether more data is pending for the client than the budget of its queue
-// allows.
+// overfull reports whether the send queue exceeds its budget.
 func (s *Session) overfull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -256,7 +254,7 @@ func (s *Session) overfull() bool {
 func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 	b := getBuffer()
 	defer b.release()
-	if r.Err == nil && m.ReadOnly() && s.overfull() { // Many were accepted at once. A query can be repeated.
+	if r.Err == nil && m.ReadOnly() && s.overfull() { // Other replies filled the queue. Queries are safe to retry.
 		r.Err = errTooManyUnreadResponses
 	}
 	if r.Err == nil {
@@ -285,7 +283,7 @@ func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply proto.Message) ([]byte, *entity.Error) {
 	out, err := s.dialect.AppendResult(s.protocol.Open(dst), id, reply)
 	if err != nil {
-		s.hub.Log.Error("a reply could not be encoded", "method", m.Name, "error", err)
+		s.hub.Log.Error("cannot encode reply", "method", m.Name, "error", err)
 		return dst, entity.ErrInternal
 	}
 	if len(out) > maxReplyBytes {
@@ -294,8 +292,7 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 	return s.protocol.Close(out, len(dst)), nil
 }
 
-// submit runs a call and measures how long its result takes. size is the memory that the
-// request needs, in bytes.
+// submit reserves size bytes of request memory, submits the call and records its latency.
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 	h, user := s.hub, ratelimit.UserOf(c.Caller)
 	size += c.Method.ReservedBytes
@@ -312,13 +309,11 @@ func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 	})
 }
 
-// maxRefusals is how many requests may be refused before the session is ended. A client
-// that sends one burst that is too large stops when it is refused. A client that sends
-// requests in an endless loop reaches this limit within a second.
+// maxRefusals is the number of rate-limited requests after which a session is closed. It tolerates one
+// oversized burst, but stops a client in a tight loop within a second.
 const maxRefusals = 1000
 
-// allowRequest reports whether the user may send another request. It counts the requests of all
-// their connections. The caller holds mu.
+// allowRequest applies the user's rate limit, which all their connections share. The caller holds mu.
 func (s *Session) allowRequest(m *entity.Method) bool {
 	user := ratelimit.UserOf(s.caller).ForMethod(m)
 	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
@@ -328,15 +323,13 @@ func (s *Session) allowRequest(m *entity.Method) bool {
 	return true
 }
 
-// allowUrgent reports whether the device may send an urgent request although its user has
-// reached the limit.
+// allowUrgent lets an urgent method fall back to a per-device rate limit when the user's limit is
+// exhausted.
 func (s *Session) allowUrgent(m *entity.Method) bool {
 	return m != nil && m.Urgent && s.hub.Requests.Take(ratelimit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
 }
 
-// recoverPanic is deferred. It recovers from a panic and ends only this session, so that the
-// caller can continue with the others. It logs only the type of the panic's value,
-// because the value may contain a part of a message.
+// recoverPanic contains a panic by closing only this session. It must be deferred.
 func (s *Session) recoverPanic() {
 	if r := recover(); r != nil {
 		s.hub.logPanic(r)
@@ -344,7 +337,7 @@ func (s *Session) recoverPanic() {
 	}
 }
 
-// abort ends the session after a panic. If that panics too, it is only logged.
+// abort closes the session after a panic. A second panic is only logged.
 func (s *Session) abort() {
 	defer func() {
 		if r := recover(); r != nil {
@@ -355,8 +348,9 @@ func (s *Session) abort() {
 	s.hub.flush()
 }
 
-// logPanic logs and counts a panic.
+// logPanic logs and counts a panic. It logs only the value's type, because the value may contain message
+// content.
 func (h *Hub) logPanic(r any) {
-	h.Log.Error("a session panicked", "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
+	h.Log.Error("session panicked", "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 	h.metrics.panics.Inc()
 }

@@ -7,9 +7,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// Most channels of a client are compact: all of their events were sent to the client, and
-// their state is certain. A session stores only 8 bytes for each, so that an idle client
-// with 200 conversations needs little memory.
+// Most channels are up to date and need no recheck. A session packs each such channel into 8 bytes, so
+// that an idle client with 200 conversations uses little memory.
 
 // compactChannel is an up-to-date channel packed into 8 bytes: the log id, then the low bits of the
 // position. These bits suffice to recognize the next event: the session receives every event that
@@ -31,7 +30,7 @@ func newCompactChannel(id logID, pos uint64) compactChannel {
 
 func (cc compactChannel) id() logID { return logID(cc >> positionBits) }
 
-// fitsCompact reports whether a channel can be compact.
+// fitsCompact reports whether id fits in a compactChannel.
 func (id logID) fitsCompact() bool { return id>>idBits == 0 }
 
 // nearestPosition returns the position nearest to seq that has the given lowest bits.
@@ -39,11 +38,10 @@ func nearestPosition(bits, seq uint64) uint64 {
 	return seq + uint64(int64((bits-seq)<<idBits)>>idBits)
 }
 
-// truncated reports whether the channel only has the lowest bits of its position, because it
-// was compact.
+// truncated reports whether c.pos holds only the low bits of the position, as it does after expandChannel.
 func (c *channel) truncated() bool { return c.stage == stageKnown && c.pos >= noPosition&^positionMask }
 
-// restorePosition completes a truncated position. seq is a position near it that the log has reached.
+// restorePosition reconstructs a truncated position from seq, a nearby position in the same log.
 func (c *channel) restorePosition(seq uint64) {
 	if c.truncated() {
 		c.pos = nearestPosition(c.pos, seq)
@@ -51,8 +49,8 @@ func (c *channel) restorePosition(seq uint64) {
 	}
 }
 
-// restorePositionBefore completes a truncated position with an event that is being published. That is always
-// after it, and far after it if the user's side of the conversation was closed meanwhile.
+// restorePositionBefore reconstructs a truncated position as the closest match before seq, the seq of a
+// live event. The gap may be large if the conversation was closed for this user in the meantime.
 func (c *channel) restorePositionBefore(seq uint64) {
 	if c.truncated() {
 		c.restorePosition(seq - 1 - (seq-1-c.pos)&positionMask)
@@ -62,7 +60,7 @@ func (c *channel) restorePositionBefore(seq uint64) {
 // compactIndex returns the index of a log in s.compact, or -1. The caller holds mu.
 func (s *Session) compactIndex(ref entity.Ref) int {
 	id := idOf(ref)
-	for i := len(s.compact) - 1; i >= 0; i-- { // The most active ones are at the end.
+	for i := len(s.compact) - 1; i >= 0; i-- { // The most recently active channels are last.
 		if s.compact[i].id() == id {
 			return i
 		}
@@ -87,8 +85,7 @@ func (s *Session) deliverCompact(i int, e *entity.Event, f *wire.Frame) bool {
 	return true
 }
 
-// expandChannel turns a compact channel into an ordinary one. Its position is truncated. The caller
-// holds mu.
+// expandChannel converts s.compact[i] to a full channel with a truncated position. The caller holds mu.
 func (s *Session) expandChannel(i int) *channel {
 	cc := s.compact[i]
 	s.compact = slices.Delete(s.compact, i, i+1)
@@ -97,9 +94,9 @@ func (s *Session) expandChannel(i int) *channel {
 	return c
 }
 
-// tryCompact turns a channel into a compact one if possible: nothing is missing or uncertain, and
-// everything up to its position has been published. revision is that of the commit with the
-// event at this position. The caller holds mu. c is invalid afterwards.
+// tryCompact converts c to compact form if it is up to date, needs no recheck, and all events up to its
+// position have been published. revision identifies the commit of the event at c.pos. It invalidates c.
+// The caller holds mu.
 func (s *Session) tryCompact(c *channel, revision uint64) {
 	if c.id == 0 || !c.id.fitsCompact() || c.stage != stageKnown || c.watched || c.ending || c.needsRecheck || c.lags() || revision > s.hub.backend.Published() {
 		return

@@ -13,21 +13,20 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A Backend runs calls and reads logs. The host implements it. Its methods never block.
-// Each calls done once: at once if it refuses, otherwise usually from another goroutine.
+// A Backend runs calls and reads logs. The host implements it. Its methods never block, and call done
+// exactly once: synchronously if the request is rejected, and otherwise usually from another goroutine.
 type Backend interface {
 	// Submit runs a call. For a command, done is called before its events are
 	// published.
 	Submit(c *entity.Call, done func(entity.Result))
-	// Positions reads the viewer's positions in logs, in the durable view. done gets them
-	// in the order of refs. If gone returns true, the result is not needed any more, and
-	// the rest is not read.
+	// Positions reads the viewer's position in each log from the durable view, in the order of refs. It
+	// stops early if gone returns true.
 	Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position))
-	// Replay reads at most limit events after a seq, in the durable view.
+	// Replay reads up to limit events after the given seq from the durable view.
 	Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page))
-	// InitialPositions reads the positions of the logs that a device receives: the user's own, the
-	// latest of their conversations, and the logs in heard, which the device has received
-	// up to the given seq.
+	// InitialPositions reads the positions for a connecting device: in the user's own log, their most
+	// recent conversations, and the logs in heard. heard maps each log to the last seq that the device
+	// received.
 	InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions))
 	// Published returns the revision of the last commit whose events have all been published
 	// to the hub.
@@ -43,12 +42,11 @@ type Verifier interface {
 
 // A Conn is the connection of one session.
 type Conn interface {
-	// Dirty is called when Flush has something to write. Any goroutine may call it, once
-	// until the next Flush. It must not block or call the session.
+	// Dirty signals that the session has data to flush. It is called from any goroutine, at most once
+	// between flushes. It must not block or call back into the session.
 	Dirty()
-	// Write writes b to the socket or to a buffer, and returns how many bytes the socket
-	// has not accepted yet, including earlier ones. Only Flush calls it, also with an
-	// empty b. It keeps no reference to b.
+	// Write writes or buffers b, and returns the total number of bytes that the socket has not yet
+	// accepted. It is called only by Flush, possibly with an empty b. It must not retain b.
 	Write(b []byte) (unsent int)
 }
 
@@ -56,35 +54,32 @@ type Conn interface {
 // It wakes each event loop once, no matter how many of its connections have data.
 type Flusher interface{ Flush() }
 
-// Config has the settings of a Hub. Registry is required.
+// Config configures a Hub. Only Registry is required.
 type Config struct {
 	Registry *entity.Registry
 
-	Version string // of the server, told to clients
+	Version string // server version reported to clients
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
 
-	// After runs a function later, on any goroutine. Without it, events for a crowd are written as soon as all others.
+	// After runs a function after a delay, on any goroutine. If it is nil, write coalescing is disabled.
 	After func(time.Duration, func())
 
-	// Requests limits the request rates of users. By default the hub creates its own. The
-	// HTTP API uses the same one, so that a user has one budget for both.
+	// Requests is the per-user rate limiter. Share it with the HTTP API so that each user has a single
+	// budget. If it is nil, the hub creates its own.
 	Requests *ratelimit.Requests
 
-	// AuthTimeout is the time that a connection has to send its connect command after it
-	// was accepted; default 5 s. Before that command the server cannot identify the tenant,
-	// so this is the maximum of all tenants' policies.
+	// AuthTimeout is how long a new connection has to send its connect command. The tenant is unknown
+	// until then, so set it to the largest auth_timeout of any tenant. Default: 5 seconds.
 	AuthTimeout time.Duration
 
-	// PresenceDelay is the time between the end of a user's last session and the report
-	// that the user is offline; default 10 s. A phone that changes to another network has
-	// reconnected by then, so its user does not appear offline.
+	// PresenceDelay is how long after a user's last session closes they are reported as offline. It hides
+	// brief reconnects, such as a phone switching networks. Default: 10 seconds.
 	PresenceDelay time.Duration
 
-	// MaxRecover is the maximum number of missed events of one channel that are sent to a
-	// client that reconnects; default 10,000. A client that has missed more gets recovered:
-	// false, and reads the history in pages.
+	// MaxRecover limits the missed events replayed per channel on reconnect. A client that missed more
+	// gets "recovered: false" and must page through the history. Default: 10,000.
 	MaxRecover uint64
 }
 

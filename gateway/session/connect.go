@@ -17,25 +17,22 @@ import (
 	"kith/gateway/wire"
 )
 
-// Connecting has five steps. The second and the fourth wait for the backend; meanwhile
-// the session's lock is free.
-//
-//	connect   the token is verified
-//	          the user and their device are registered (Devices.Connect), unless the
-//	          device was signed out or the user does not meet a requirement
-//	known     the session is added to the hub: from now on it receives every event
-//	          positions are read: of the channels that the client wants to recover,
-//	          and of the user's latest conversations
-//	stand     the reply has the position of each channel; events that arrived
-//	          meanwhile have only moved heads, and are read like missed ones
+// A connection is established in three steps. Between them, the session waits for the backend without
+// holding its lock.
+//   - connect verifies the token and calls Devices.Connect, which fails if the device was signed out or
+//     the user has an unmet requirement.
+//   - onRegistered adds the session to the hub, so that it sees every new event. It then reads the
+//     positions of the channels to recover and of the user's most recent conversations.
+//   - onWelcome replies with each channel's position. Events that arrived in the meantime only advanced
+//     the heads, and are replayed like any other missed events.
 
 // connectAttempt is the state of a connect command in progress.
 type connectAttempt struct {
 	*Session
 	command uint32 // the id of the connect command
 	token   time.Time
-	sent    map[string]*protocol.SubscribeRequest // what the client wants to recover
-	missed  bool                                  // the client may have missed events that are not sent automatically
+	sent    map[string]*protocol.SubscribeRequest // channels that the client wants to recover
+	missed  bool                                  // the client may have missed events that will not be replayed
 }
 
 // A clientID identifies a session for its client and in logs.
@@ -82,9 +79,8 @@ func (s *Session) connect(cmd *protocol.Command) {
 	s.connectDevice(lease, device, a.onRegistered)
 }
 
-// connectDevice registers the user and their device. That is refused if the device was
-// signed out or the user does not meet a requirement, even if the token is valid. done gets
-// the result before any later event is published.
+// connectDevice registers the user and device. Even with a valid token, it fails if the device was signed
+// out or the user has an unmet requirement. done is called before any later event is published.
 func (s *Session) connectDevice(lease auth.Lease, device *pb.ConnectDeviceRequest, done func(entity.Result)) {
 	lease.Describe(device)
 	s.submit(&entity.Call{Method: s.hub.connect, To: s.caller.Ref(), Caller: s.caller, Req: device}, 0, func(r entity.Result) {
@@ -95,7 +91,7 @@ func (s *Session) connectDevice(lease auth.Lease, device *pb.ConnectDeviceReques
 	})
 }
 
-// begin makes sure that a session connects only once.
+// begin moves the session to the connecting state. A second connect command closes the session.
 func (s *Session) begin() bool {
 	s.mu.Lock()
 	defer s.unlock()
@@ -103,14 +99,13 @@ func (s *Session) begin() bool {
 		s.end(BadRequest, "connect can be sent only once")
 		return false
 	}
-	// From now on the client waits for the server, so its own deadline does not apply any
-	// more.
+	// The client is now waiting for the server, so clear the authentication deadline.
 	s.state, s.authBy = connecting, 0
 	s.schedule()
 	return true
 }
 
-// identify sets the caller of the session.
+// identify sets the session's caller. It returns false if the session has closed.
 func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wire.Dialect) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +146,7 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App}, dialect, nil
 }
 
-// Centrifuge's error codes that no entity.Code corresponds to.
+// Centrifuge error codes that have no entity.Code equivalent.
 const (
 	codeUnknownChannel = 102
 	codeSubscribed     = 105
@@ -160,8 +155,8 @@ const (
 	codeTokenExpired   = 109 // SDKs get a new token and connect again.
 )
 
-// refuse answers a connect command that is refused. An invalid token ends the session.
-// After other errors the client may read the error until AuthTimeout ends the session.
+// refuse rejects a connect command. An invalid token closes the session immediately. After other errors,
+// the session stays open for AuthTimeout so that the client can read the error.
 func (s *Session) refuse(id uint32, err *entity.Error) {
 	s.mu.Lock()
 	defer s.unlock()
@@ -176,8 +171,7 @@ func (s *Session) refuse(id uint32, err *entity.Error) {
 	s.refuseToken(id, err)
 }
 
-// refuseToken answers a connect or refresh command whose token is refused. The caller
-// holds mu.
+// refuseToken sends the error for a failed connect or refresh command. The caller holds mu.
 func (s *Session) refuseToken(id uint32, err *entity.Error) {
 	switch {
 	case auth.Renewable(err), err.Code == entity.Expired:
@@ -190,7 +184,7 @@ func (s *Session) refuseToken(id uint32, err *entity.Error) {
 	}
 }
 
-// onRegistered continues after the registration of the user and their device.
+// onRegistered handles the result of Devices.Connect.
 func (a *connectAttempt) onRegistered(r entity.Result) {
 	if r.Err != nil {
 		if !a.endIfSignedOut(r.Err) {
@@ -212,8 +206,7 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onWelcome)
 }
 
-// clientPositions returns the last seq of each log that the client has received, according to the
-// client.
+// clientPositions returns the last seq that the client claims to have received in each log.
 func (a *connectAttempt) clientPositions() map[entity.Ref]uint64 {
 	heard := make(map[entity.Ref]uint64, len(a.sent))
 	for name, sub := range a.sent {
@@ -224,11 +217,10 @@ func (a *connectAttempt) clientPositions() map[entity.Ref]uint64 {
 	return heard
 }
 
-// joinHub adds the session to the hub's index, unless the session has ended. tooMany is a
-// session that must be closed to make room. came means that the user was offline before,
-// which has to be reported.
+// joinHub registers the session with the hub. See Hub.register for tooMany and came. ok is false if the
+// session has closed.
 func (a *connectAttempt) joinHub() (tooMany *Session, came, ok bool) {
-	a.mu.Lock() // Otherwise the session could close meanwhile and stay in the index.
+	a.mu.Lock() // Prevents a concurrent close from leaving the session in the index.
 	defer a.mu.Unlock()
 	if a.state != connecting {
 		return nil, false, false
@@ -242,8 +234,7 @@ func (a *connectAttempt) onWelcome(w entity.InitialPositions) {
 	defer a.hub.flush()
 	defer a.recoverPanic()
 	for _, p := range w.Positions {
-		// If a channel is missing in the reply, the client assumes that the user may not
-		// read it any more.
+		// Fail rather than omit the channel, which the client would take as a loss of access.
 		if p.Err != nil && (p.Err.Code.Temporary() || p.Ref == a.caller.Ref()) {
 			a.refuse(a.command, errRecoveryUnavailable.With(p.Err))
 			return
@@ -255,8 +246,8 @@ func (a *connectAttempt) onWelcome(w entity.InitialPositions) {
 	}
 }
 
-// moreConversations is the data of the connect reply if the client may have missed events
-// that are not sent automatically.
+// moreConversations is the connect reply's data when the client may have missed events that will not be
+// replayed.
 var moreConversations = []byte(`{"more":true}`)
 
 // answerConnect adds the channels and queues the reply, unless the session has ended.
@@ -278,40 +269,39 @@ func (a *connectAttempt) answerConnect(w entity.InitialPositions, now time.Time)
 	}
 	a.reply(&protocol.Reply{Id: a.command, Connect: result})
 	for name := range a.sent {
-		// A channel that is missing in the reply has ended. Most SDKs handle that, but
-		// centrifuge-go needs an `unsubscribe` push.
+		// Most SDKs treat a channel missing from the reply as unsubscribed, but centrifuge-go needs an
+		// explicit push.
 		if _, ok := a.hub.parseChannel(name, a.caller); !ok || result.Subs[name] != nil {
 			continue
 		}
 		code, over := ended[name]
 		if !over {
-			code = unsubscribedIdle // There was no room for it.
+			code = unsubscribedIdle // The channel limit was reached.
 		}
 		a.pushUnsubscribe(name, code)
 	}
 	a.makeRoom(0, false)
 	a.behind = true
 	a.expiresAt = a.token.Add(entity.TokenLeeway.Of(a.policy)).UnixMilli()
-	// The first ping is sent at a random moment of the interval's second half, so that
-	// sessions that connected together are not pinged together.
+	// Jitter the first ping, so that sessions that connect together are not pinged together.
 	a.pingAt = now.Add(PingEvery.Of(a.policy)/2 + rand.N(PingEvery.Of(a.policy)/2)).UnixMilli()
 	a.schedule()
 	return true
 }
 
-// positionAll sets the positions of the channels of a connecting client and adds them to
-// subs. For the other channels it returns why they have ended. The caller holds mu.
+// positionAll initializes a connecting client's channels and adds them to subs. It returns an unsubscribe
+// code for each channel that it leaves out. The caller holds mu.
 func (a *connectAttempt) positionAll(positions []entity.Position, subs map[string]*protocol.SubscribeResult) (ended map[string]uint32) {
 	ended = map[string]uint32{}
 	returns := a.sent[a.hub.Registry.Channel(a.caller.Ref(), a.caller.User)] != nil
 	a.compact = make([]compactChannel, 0, len(positions)-1)
-	results := make([]protocol.SubscribeResult, len(positions)) // This makes 1 allocation instead of 200 (BenchmarkLogin).
+	results := make([]protocol.SubscribeResult, len(positions)) // One allocation instead of 200 (BenchmarkLogin).
 	published := a.hub.backend.Published()
 	for i, p := range positions {
 		name, result := a.hub.Registry.Channel(p.Ref, a.caller.User), &results[i]
 		request := a.sent[name]
-		// The conversation may have become large after its position was read. Then later
-		// events went only to watchers.
+		// The conversation may have become large since its position was read, in which case later events
+		// were sent only to subscribers.
 		p.PushToMembers = p.PushToMembers && !a.hub.subscribers.has(p.Ref)
 		switch {
 		case request == nil && p.JoinSeq > a.own.pos:
@@ -338,14 +328,14 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 	return ended
 }
 
-// isUpToDate reports whether the client has everything in the log, and the session has
-// received no event of it since. The caller holds mu.
+// isUpToDate reports whether the client is at the log's head, and no new event has arrived since p was
+// read. The caller holds mu.
 func (a *connectAttempt) isUpToDate(p entity.Position, request *protocol.SubscribeRequest) bool {
 	return idOf(p.Ref).fitsCompact() && p.Err == nil && p.PushToMembers && !p.Ended && (request == nil || request.Offset == p.Head) && a.find(p.Ref) == nil
 }
 
-// positionNew sets the position of a conversation that the user joined while the client was
-// disconnected, so that the client receives everything since then. The caller holds mu.
+// positionNew initializes the channel of a conversation that the user joined while the client was offline,
+// so that all events since the join are replayed. The caller holds mu.
 func (a *connectAttempt) positionNew(p entity.Position) *protocol.SubscribeResult {
 	result := a.positionOne(p, &protocol.SubscribeRequest{Recover: true, Epoch: p.Epoch, Offset: p.Since})
 	if result != nil {
@@ -355,12 +345,11 @@ func (a *connectAttempt) positionNew(p entity.Position) *protocol.SubscribeResul
 	return result
 }
 
-// positionOne calls setPosition for a channel that the session may not have yet. The caller holds
-// mu.
+// positionOne is like setPosition, but first adds the channel if necessary. The caller holds mu.
 func (a *connectAttempt) positionOne(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
 	if a.find(p.Ref) == nil {
-		// Events for watchers have not reached this session yet, so the position must be
-		// read again.
+		// The session was not yet a subscriber, so it may have missed a large conversation's events. Read
+		// the position again.
 		a.request(p.Ref).needsRecheck = !p.PushToMembers
 	}
 	result := a.setPosition(p, request)
@@ -370,10 +359,9 @@ func (a *connectAttempt) positionOne(p entity.Position, request *protocol.Subscr
 	return result
 }
 
-// setPosition sets the position of a channel that was requested: the client's position if the
-// missed events can be sent, otherwise the head. It returns nil if the user may not read
-// the log, or has left and received everything. Then the client does not have the channel
-// any more. The caller holds mu.
+// setPosition initializes a requested channel at the client's position if recovery is possible, and
+// otherwise at the head. It returns nil, leaving the client unsubscribed, if the user cannot read the log
+// or has left and received all events. The caller holds mu.
 func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
 	c := s.find(p.Ref)
 	head, ended := c.visibleHead(p)
@@ -387,10 +375,10 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 		s.hub.reportClientAhead()
 	}
 	switch {
-	case p.Err != nil, p.RoomAccess != nil && !c.watched: // Only a subscribe command enters a room.
+	case p.Err != nil, p.RoomAccess != nil && !c.watched: // Entering a room requires an explicit subscription.
 		s.dropUnreadable(c)
 		return nil
-	case ended && pos == head: // The user has left, and the client has everything.
+	case ended && pos == head: // The user has left, and the client is up to date.
 		s.forget(c)
 		return nil
 	}
@@ -404,8 +392,7 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 	}
 }
 
-// unsubscribeCode returns the code of the `unsubscribe` push for a channel that has ended according
-// to its position.
+// unsubscribeCode returns the unsubscribe code for a channel that p shows to be ended or unreadable.
 func unsubscribeCode(p entity.Position) uint32 {
 	if p.Err != nil && p.Err.Code != entity.NotFound {
 		return unsubscribedBroken
@@ -413,25 +400,25 @@ func unsubscribeCode(p entity.Position) uint32 {
 	return unsubscribedLeft
 }
 
-// visibleHead returns the head of a log for the user, and whether the log ends there for them.
-// p may be older than the events that the channel has received since it was requested.
+// visibleHead returns the last seq visible to the user, and whether the user has left. It reconciles p
+// with any newer events that arrived while p was being read.
 func (c *channel) visibleHead(p entity.Position) (head uint64, ended bool) {
 	switch {
 	case c.ending && p.JoinSeq != 0:
-		return c.head, true // The user has left, but their own log did not say so yet when p was read.
+		return c.head, true // The user has left, but p was read before their own log recorded it.
 	case c.ending:
-		// The user has left, unless p is newer than that and says that they are back.
+		// The user has left, unless p is more recent and shows that they rejoined.
 		return max(c.head, p.Head), p.Ended || p.Head < c.head
 	case p.Ended && c.pos == noPosition:
 		return p.Head, true // Later events were for other users.
 	default:
-		return max(c.head, p.Head), false // Even if p says that the user has left, a later event has named them, so they are back.
+		return max(c.head, p.Head), false // If p.Ended is set, a later event addressed to the user shows that they rejoined.
 	}
 }
 
-// dropUnreadable ends a requested channel that the user may not read. But if an event has named
-// the user since, they have joined after the position was read. Then the channel stays,
-// and the client is told about it. The caller holds mu.
+// dropUnreadable removes a requested channel that the user cannot read. However, if an event addressed to
+// the user has arrived, they joined after the position was read, so the channel is kept and announced. The
+// caller holds mu.
 func (s *Session) dropUnreadable(c *channel) {
 	if c.pos == noPosition {
 		s.forget(c)
@@ -440,8 +427,8 @@ func (s *Session) dropUnreadable(c *channel) {
 	c.stage, c.watched, s.behind = stageUnannounced, false, true
 }
 
-// secondsUntil returns the remaining life of a token for SDKs: in whole seconds, and at
-// least 1, because 0 would mean that the token does not expire.
+// secondsUntil returns a token's TTL in whole seconds. The minimum is 1, because SDKs treat 0 as no
+// expiry.
 func secondsUntil(t, now time.Time) uint32 {
 	return uint32(max(1, min(t.Sub(now)/time.Second, 1<<31)))
 }

@@ -43,7 +43,7 @@ func TestConnect_Positions(t *testing.T) {
 		fc := fx.open(wire.JSON)
 		expect(t, fc.connect("ann", "c:5@2/e0", "c:6@9", "c:7@0", "c:8@1"),
 			"connected c:5@4 c:6@4 c:7@4 c:8@1+ u:ann@1", "c:8 #2 MessageSent", "c:8 #3 MessageSent", "c:8 #4 MessageSent")
-		if n := strings.Count(log.String(), "a client's position is after the end of a log"); n != 1 { // At 9 in c:6.
+		if n := strings.Count(log.String(), "client position is beyond the end of a log"); n != 1 { // At 9 in c:6.
 			t.Errorf("the warning about the position was logged %d times, want once: %s", n, log.String())
 		}
 	})

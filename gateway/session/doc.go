@@ -1,51 +1,45 @@
-// Package session manages the sessions of connected clients, and decides which events
-// each of them receives.
+// Package session manages client sessions and delivers events to them.
 //
-// A Session is one connection that uses Centrifuge's protocol. It handles decoded commands,
-// answers them, and turns events into frames. A Hub has all sessions of a node, and is the
-// Listener to which the host publishes. Sessions do no network I/O: a Session fills a
-// queue, and the owner of the connection (package socket, or a test) writes it to the
-// client.
+// A [Session] is one connection that speaks the Centrifuge protocol. It runs the client's commands and
+// encodes replies and events as frames. A [Hub] holds all sessions of a node and receives the events that
+// the host publishes. Sessions do no network I/O. Each fills a send queue, which the connection's owner
+// (package socket, or a test) writes to the client.
 //
-// A session receives the events of a set of channels. Each channel is the log of one
-// entity, as far as this user may read it. The session has two numbers for each channel:
-// the position is the last seq that it has put into the queue, and the head is the last
-// seq that it knows to exist. Three rules determine everything else:
+// # Channels
 //
-//   - An event goes into the queue only if it is the next one of its channel.
-//   - If position < head, the channel lags. A session reads the logs of its lagging
-//     channels round robin, one page at a time, while there is room in the queue. This
-//     one mechanism covers recovery after connecting or subscribing, gaps, and events
-//     that arrived while the queue was full.
-//   - A session first adds a channel and then reads its position. Events that arrive in
-//     between only move the head.
+// A session is subscribed to a set of channels. A channel is one entity's log, filtered to what the user
+// may read. For each channel, the session tracks the position, which is the last seq queued for the
+// client, and the head, which is the last seq known to exist. Delivery follows three rules:
+//   - An event is queued only if it directly follows the channel's position.
+//   - A channel lags if position < head. The session catches up by reading lagging logs round-robin, one
+//     page at a time, while the queue has room. This handles recovery, gaps and queue overflow alike.
+//   - A session adds a channel before reading its position, so no event is lost in between. Events that
+//     arrive during the read only advance the head.
 //
-// The reply to a connect command has the channels of the user's latest conversations, so
-// that the client can tell its positions after a disconnect. Most of these channels are
-// compact: the client has all of their events, and the session stores only 8 bytes for each
-// (compact.go).
+// The connect reply subscribes the client to the user's most recent conversations, and gives it the
+// positions to recover from after a disconnect. Most of these channels are up to date, and are stored in a
+// compact 8-byte form (compact.go).
 //
-// An event goes to the sessions of the users whom it names. If a session does not have the
-// channel yet, it adds the channel and tells the client with a `subscribe` push. An event
-// of a large conversation names no users. It goes to the watchers, which are all sessions
-// that have the channel for any reason. A client can add a channel with its own `subscribe`
-// command. A conversation can become large and small again at any moment, because sessions
-// keep the channels that they have. When the user leaves, there is an event about that, and
-// the channel ends. After that the session receives only events that name the user.
+// # Fan-out
 //
-// Signals have no position. A signal goes to all sessions of the users whom it names, and
-// if it is for watchers, to those that have the channel. Its data contains the channel that
-// it comes from.
+// An event is delivered to the sessions of the users listed in its audience. If a session lacks the
+// channel, it adds the channel and sends the client a subscribe push. Events of large conversations list
+// no users. They are delivered to the channel's subscribers: all sessions that already hold the channel,
+// whether the server or the client subscribed. Sessions keep their channels, so a conversation can switch
+// between small and large at any time. When a user leaves, the leave event ends the channel, and the
+// session then accepts only events addressed to that user.
 //
-// A user is in a room while subscribed to its channel (rooms.go).
+// Signals are routed the same way, but have no position, and carry their channel's name in their data.
 //
-// A person's channel has no log. It publishes the person's profile card (cards.go).
+// A user is in a room while subscribed to its channel (rooms.go). A "p:" channel has no log, and publishes
+// a user's profile card (cards.go).
 //
-// The queue has a budget. If it is half full, new signals are dropped. If it is full only
-// because the event loop has not written yet, new events are not queued, and are read from
-// their logs later. If it is full because the socket is full too, the session is closed,
-// and the client reconnects and recovers.
+// # Backpressure
 //
-// An idle session has no goroutine, no timer, no buffer and no map. The hub reports to
-// the kernel who is online, and who has been offline for a while.
+// The send queue has a byte budget. Once it is half full, signals are dropped. If it fills up before the
+// event loop can write, events are skipped and later read from their logs. If the socket is also full, the
+// session is closed, and the client reconnects and recovers.
+//
+// An idle session holds no goroutine, timer, buffer or map. The hub reports to a user's entity when the
+// user comes online and, after a delay, when they go offline.
 package session

@@ -11,7 +11,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A Hub has the sessions of a node. It is the host's Listener.
+// A Hub holds a node's sessions and fans events out to them. It implements the host's Listener interface.
 type Hub struct {
 	Config
 	backend  Backend
@@ -26,22 +26,22 @@ type Hub struct {
 	presence    presenceReporter
 	cards       cardTracker
 	remote      remotePresence
-	count       atomic.Int64 // of the sessions in users
+	count       atomic.Int64 // number of sessions in users
 	epochs      epochCache
 	signOuts    [signOutCounters]atomic.Uint32
 	metrics     *metrics
-	warnOnce    sync.Once // ahead logs its warning only once
+	warnOnce    sync.Once // for the warning in reportClientAhead
 
 	// Only the publishing goroutine uses the fields below.
 	frame    wire.Frame // the event that is being published
-	watchers []*Session // the sessions that receive the event because they have its channel
+	watchers []*Session // scratch space for the current event's subscribers
 }
 
-// userShards is the number of locks of the index of users. With 64 locks few calls have to
-// wait if there are one publisher, two query workers per core and one event loop per core.
+// userShards is the number of lock stripes in the user index. It keeps contention low among the publisher,
+// the query workers (two per core) and the event loops (one per core).
 const userShards = 64
 
-// A userShard is a part of the index from users to their sessions.
+// A userShard is one lock stripe of the index from users to sessions.
 type userShard struct {
 	mu       sync.RWMutex           // guards the fields below
 	sessions map[userKey][]*Session // oldest first; slices are copied on write
@@ -57,7 +57,7 @@ func keyOf(c entity.Caller) userKey { return userKey{c.Tenant, c.Number} }
 // connectMethod is the method that registers a user and their device.
 const connectMethod = "Devices.Connect"
 
-// NewHub returns a Hub without sessions.
+// NewHub returns an empty Hub. Call Serve before opening sessions.
 func NewHub(cfg Config) (*Hub, error) {
 	h := &Hub{Config: cfg.withDefaults()}
 	if h.connect = h.Registry.ByName(connectMethod); h.connect == nil {
@@ -76,19 +76,17 @@ func NewHub(cfg Config) (*Hub, error) {
 	return h, nil
 }
 
-// Serve sets what the hub's sessions need. Call it once, before the first Open. These
-// values are not in Config, because the host needs the Hub as its listener before they
-// exist: it publishes as soon as it starts.
+// Serve sets the hub's backend and token verifier. Call it once, before the first Open. They are not in
+// Config because the Hub must be created first: the host publishes to it as soon as it starts.
 func (h *Hub) Serve(b Backend, v Verifier) { h.backend, h.verifier = b, v }
 
-// reportClientAhead is called when a client's position is after the end of a log. The client may be
-// lying, so this does not affect other clients. But if the whole machine was restored from
-// an older snapshot, this is the only sign of it.
+// reportClientAhead records that a client claimed a position beyond the end of a log. Clients can lie, so
+// it only warns. However, this is the only symptom of a machine being rolled back to an older snapshot.
 func (h *Hub) reportClientAhead() {
 	h.metrics.ahead.Inc()
 	h.warnOnce.Do(func() {
-		h.Log.Warn("a client's position is after the end of a log; any client can make that up, so do nothing unless this machine was restored from an older snapshot: " +
-			"in that case stop the server, create a new data folder with kith restore, and start the server with that folder; then all clients load everything again")
+		h.Log.Warn("client position is beyond the end of a log; clients can fake this, so ignore it unless this machine was restored from an older snapshot: " +
+			"in that case stop the server, create a new data directory with kith restore, and restart with that directory so that all clients resync")
 	})
 }
 
@@ -101,8 +99,8 @@ func (h *Hub) flush() {
 	}
 }
 
-// Published passes a durable event or a signal to the sessions of its audience. One
-// goroutine calls it, in order.
+// Published delivers a durable event or a signal to the sessions of its audience. It must be called from a
+// single goroutine, in event order.
 func (h *Hub) Published(e *entity.Event) {
 	if e.Audience == nil {
 		return
@@ -126,7 +124,7 @@ func (h *Hub) Published(e *entity.Event) {
 				p.deliverTo(s, false)
 			}
 		}
-		clear(h.watchers) // Otherwise the memory of ended sessions could not be freed.
+		clear(h.watchers) // Let closed sessions be garbage collected.
 	}
 	if p.framed && h.frame.Unreadable() {
 		h.metrics.unreadable.Inc()
@@ -138,15 +136,14 @@ func (h *Hub) Published(e *entity.Event) {
 	}
 }
 
-// A publication is an event that is being passed to sessions.
+// A publication holds the state of one event's fan-out.
 type publication struct {
 	hub    *Hub
 	event  *entity.Event
-	framed bool // the hub's frame has this event
-	queued int  // sessions that it was queued for
+	framed bool // hub.frame has been reset to this event
+	queued int  // number of sessions that queued the event
 }
 
-// deliverTo passes the event to one session.
 func (p *publication) deliverTo(s *Session, named bool) {
 	if !p.framed {
 		p.framed = true
@@ -164,13 +161,12 @@ func (h *Hub) channelOf(e *entity.Event) string {
 	}
 	own := h.sessions(userKey{e.Ref.Tenant, e.Ref.ID})
 	if e.Seq == 0 || len(own) == 0 {
-		return "" // A signal may be for other users, and they have no channel name for this log.
+		return "" // A signal may reach other users, who have no channel for this log.
 	}
 	return h.Registry.Channel(e.Ref, own[0].caller.User)
 }
 
-// Released is called after all events of a group were published. It flushes what they
-// have queued.
+// Released flushes the sessions after all events of a group commit have been published.
 func (h *Hub) Released() { h.flush() }
 
 // Sessions returns how many clients are connected.
@@ -180,7 +176,7 @@ func (h *Hub) shard(k userKey) *userShard {
 	return &h.users[(k.number^uint64(k.tenant))%userShards]
 }
 
-// sessions returns the sessions of a user.
+// sessions returns a user's sessions. The caller must not modify the slice.
 func (h *Hub) sessions(k userKey) []*Session {
 	u := h.shard(k)
 	u.mu.RLock()
@@ -198,8 +194,8 @@ func (u *userShard) appendAll(to []*Session) []*Session {
 	return to
 }
 
-// register adds a session to the index. It returns a session that must be closed to make
-// room, or nil. came means that the user was offline before, which has to be reported.
+// register adds a session to the index. If the user exceeds max_sessions, tooMany is the evicted session,
+// which the caller must close. If came is true, the caller must report that the user is now online.
 func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	k := keyOf(s.caller)
 	u := h.shard(k)
@@ -219,11 +215,10 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	return tooMany, came
 }
 
-// sessionToEvict chooses which session of a user is closed for a new one of a device. A device
-// that reconnects has often left dead sessions, so its oldest session is the first
-// choice. If it has none, the choice is the oldest session of the device with the most
-// sessions, because the disconnect is terminal. So somebody who opens many sessions with
-// one stolen device cannot close those of the user's other devices.
+// sessionToEvict returns the index of the session to close when device exceeds the user's session limit.
+// It prefers that device's oldest session, since reconnects often leave dead sessions behind. Otherwise it
+// picks the oldest session of the device with the most sessions. Eviction is terminal, so this order keeps
+// one stolen device from disconnecting the user's other devices.
 func sessionToEvict(all []*Session, device string) (oldest int) {
 	of := map[string]int{}
 	for _, s := range all {
@@ -240,7 +235,7 @@ func sessionToEvict(all []*Session, device string) (oldest int) {
 	return oldest
 }
 
-// unregister removes a session from the index, if the index has it.
+// unregister removes a session from the index, if present.
 func (h *Hub) unregister(s *Session) {
 	k := keyOf(s.caller)
 	u := h.shard(k)
@@ -261,14 +256,14 @@ func (h *Hub) unregister(s *Session) {
 	}
 }
 
-// epochCache caches the epochs of logs, which do not change while a server runs. So the first
-// message in a conversation does not cost a read for each connected member.
+// epochCache caches log epochs, which never change while the server runs. Without it, a conversation's
+// first message would cost one read per connected member.
 type epochCache struct {
 	mu    sync.RWMutex // guards the fields below
 	known map[entity.Ref]string
 }
 
-// maxEpochs bounds the cache. 64 Ki epochs take about 8 MB.
+// maxEpochs limits the epoch cache to about 8 MB.
 const maxEpochs = 64 << 10
 
 func (e *epochCache) get(ref entity.Ref) (string, bool) {
@@ -285,7 +280,7 @@ func (e *epochCache) put(ref entity.Ref, epoch string) {
 		e.known = map[entity.Ref]string{}
 	}
 	if len(e.known) >= maxEpochs {
-		for old := range e.known { // Any entry can be removed, because it can be read again.
+		for old := range e.known { // Evict an arbitrary entry.
 			delete(e.known, old)
 			break
 		}

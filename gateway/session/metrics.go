@@ -8,8 +8,7 @@ import (
 	"kith/actors/entity"
 )
 
-// metrics are the metrics of a Hub. Labels never identify users or contain what they
-// wrote.
+// metrics holds a Hub's Prometheus metrics. Labels never contain user ids or user content.
 type metrics struct {
 	sessions   prometheus.Gauge
 	opened     prometheus.Counter
@@ -42,8 +41,7 @@ type metrics struct {
 	ok      map[*entity.Method]prometheus.Counter
 }
 
-// rpcBuckets are the buckets of the latency of an rpc, in seconds: from the time of a query
-// that reads a cached row to a time that is too long for users.
+// rpcBuckets are the RPC latency histogram buckets, in seconds.
 var rpcBuckets = []float64{.0002, .0005, .001, .002, .005, .01, .02, .05, .1, .2, .5, 1, 5}
 
 func newMetrics(cfg Config) *metrics {
@@ -60,33 +58,33 @@ func newMetrics(cfg Config) *metrics {
 	}
 	m := &metrics{
 		sessions:   prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Subsystem: "gateway", Name: "sessions", Help: "Open sessions."}),
-		opened:     counter("sessions_opened_total", "Sessions that were opened: for WebSockets after the handshake, for raw TCP at once."),
+		opened:     counter("sessions_opened_total", "Sessions opened, counted after the WebSocket handshake or when a raw TCP connection is accepted."),
 		connected:  counter("sessions_connected_total", "Sessions whose connect command succeeded."),
 		closed:     counters("sessions_closed_total", "Sessions that ended, by reason.", "reason"),
 		badFrames:  counters("bad_frames_total", "Messages that violated the protocol, by reason.", "reason"),
-		limited:    counter("requests_limited_total", "Commands refused because the user sent too many."),
-		panics:     counter("panics_total", "Panics in sessions. Each ends one session."),
+		limited:    counter("requests_limited_total", "Commands rejected by the rate limit."),
+		panics:     counter("panics_total", "Panics in sessions. Each closes one session."),
 		framesIn:   counter("frames_in_total", "Messages received from clients."),
 		framesOut:  counter("frames_out_total", "Frames written to clients."),
 		bytesOut:   counter("bytes_out_total", "Bytes written to clients."),
 		unreadable: counter("unreadable_events_total", "Events that could not be encoded, and were replaced by Unreadable."),
 
-		publications:    counter("publications_total", "Events queued for sessions, live or missed."),
+		publications:    counter("publications_total", "Events queued for sessions, whether live or replayed."),
 		signals:         counter("signals_total", "Signals queued for sessions."),
-		signalsDropped:  counter("signals_dropped_total", "Signals dropped because the queue of a session was half full."),
+		signalsDropped:  counter("signals_dropped_total", "Signals dropped because a session's send queue was half full."),
 		pages:           counter("catchup_pages_total", "Pages of missed events read for sessions."),
-		nothingToRead:   counter("catchup_empty_total", "Reads for missed events that found none for the user."),
-		channelsDropped: counter("channels_dropped_total", "Channels removed from sessions that had too many."),
+		nothingToRead:   counter("catchup_empty_total", "Catch-up reads that found no events visible to the user."),
+		channelsDropped: counter("channels_dropped_total", "Channels evicted because a session reached its channel limit."),
 		channelsBroken:  counter("channels_broken_total", "Channels removed because their log could not be read."),
 
-		ahead: counter("clients_ahead_total", "Number of times that a client's position was after the end of a log. The server may have been restored from an older copy."),
+		ahead: counter("clients_ahead_total", "Client positions beyond the end of a log. An increase may mean that the server was rolled back to an older snapshot."),
 
-		watched:         counter("watches_total", "Successful subscribe commands of clients."),
-		searches:        counter("holder_searches_total", "Searches through all sessions for those that have the channel of a conversation."),
-		presenceReports: counter("presence_changes_total", "Reports to the kernel that a user is online or offline."),
-		presenceFailed:  counter("presence_failures_total", "Failed reports to the kernel that a user is online or offline. After an overload they are repeated once."),
+		watched:         counter("watches_total", "Successful subscribe commands."),
+		searches:        counter("holder_searches_total", "Scans of all sessions to build a conversation's subscriber index."),
+		presenceReports: counter("presence_changes_total", "Online status changes reported to user entities."),
+		presenceFailed:  counter("presence_failures_total", "Online status reports that failed. Failures caused by overload are retried once."),
 
-		cardQueries: counter("people_reads_total", "Cards that were read for clients that follow people."),
+		cardQueries: counter("people_reads_total", "User cards fetched for subscribed clients."),
 
 		rpcs:    counters("rpc_total", "Results of rpc commands, by method and code.", "method", "code"),
 		seconds: map[*entity.Method]prometheus.Observer{},
@@ -107,13 +105,12 @@ func newMetrics(cfg Config) *metrics {
 	return m
 }
 
-// observeLatency records how long a call took.
 func (m *metrics) observeLatency(method *entity.Method, d time.Duration) {
 	m.seconds[method].Observe(d.Seconds())
 }
 
-// countResult counts a result. The names of methods that do not exist are not used as labels,
-// because clients could fill the memory with them.
+// countResult counts an RPC result. Unknown methods share one label, so that clients cannot create
+// unbounded label values.
 func (m *metrics) countResult(method *entity.Method, err *entity.Error) {
 	switch {
 	case method == nil:

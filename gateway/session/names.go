@@ -5,15 +5,15 @@ import (
 	"kith/actors/pb"
 )
 
-// parseChannel returns the log that the name of a channel stands for. It returns false for
-// the logs of other users. It does not check whether the viewer may read any other log.
+// parseChannel resolves a channel name to a log. It returns false for invalid names and other users' logs,
+// but performs no further access checks.
 func (h *Hub) parseChannel(name string, viewer entity.Caller) (entity.Ref, bool) {
 	ref, ok := h.Registry.ParseChannel(viewer.Tenant, name)
 	return ref, ok && (ref.Kind != pb.Kind_USER || ref == viewer.Ref())
 }
 
-// A logID identifies a log within a tenant. It has the number of the entity in its lower
-// bits, and the number of its kind above them. 0 is the log of the session's own user.
+// A logID identifies a log within a tenant. The low bits hold the entity's number, and the bits above them
+// its kind. Zero means the session user's own log.
 type logID uint64
 
 func idOf(ref entity.Ref) logID { return logID(uint64(ref.Kind)<<entity.NumberBits | ref.ID) }

@@ -7,25 +7,25 @@ import (
 	"kith/actors/policy"
 )
 
-// The limits of a tenant's sessions, in time and in memory.
+// Policy keys for session limits and timeouts.
 var (
 	MaxSessions = policy.NewInt("max_sessions", 16, policy.Setting[int]{Unit: "sessions", Min: 1, Max: 1000,
 		Profiles: map[string]int{"bench": 1000},
-		About:    "limits the connected sessions of a user; above the limit, a new session replaces an old one. 16: four platforms with four devices each."})
-	// The minimum has room for the largest frame and its header.
+		About:    "limits the number of concurrent sessions per user. At the limit, a new session replaces an older one. The default allows four devices on each of four platforms."})
+	// The minimum fits the largest frame and its header.
 	OutQueueBytes = policy.NewInt("out_queue_bytes", 256<<10, policy.Setting[int]{Unit: "bytes", Min: 64 << 10, Max: 16 << 20,
-		About: "limits the data that waits for a slow client. Above half of the limit, signals are dropped; above the limit, the connection is closed, and the client reconnects and recovers. " +
-			"256 KiB, the largest page: with 1 MiB, 10,000 slow readers would hold 10 GB."})
+		About: "limits the size of each connection's send queue. When the queue is half full, signals are dropped. When it is full, the connection is closed, and the client reconnects and recovers. " +
+			"The default fits the largest page of results. At 1 MiB, 10,000 slow clients could use 10 GB."})
 	MaxFollowed = policy.NewInt("max_followed", 3000, policy.Setting[int]{Unit: "people", Min: 1, Max: 3000,
-		About: "limits the people whom one user follows at the same time, to see whether they are online. 3,000, as in Easemob."})
+		About: "limits the number of users whose online status one user can subscribe to at a time. The default matches Easemob."})
 	PingEvery = policy.NewDuration("ping_interval", 25*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: 10 * time.Minute,
-		About: "is how often the server pings a client. 25 s: the default of the SDKs. With pong_timeout, a lost connection is noticed within 35 s, " +
-			"and the pings keep it open in NATs, many of which drop a silent connection after a minute."})
+		About: "is how often the server pings a client. The default matches the SDKs and, together with pong_timeout, detects a lost connection within 35 seconds. " +
+			"Pings also keep connections alive through NATs, which often drop idle connections after a minute."})
 	PongTimeout = policy.NewDuration("pong_timeout", 10*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: 5 * time.Minute,
-		About: "is how long the answer to a ping may take.",
+		About: "is how long a client has to respond to a ping before it is disconnected.",
 		Check: beforeNextPing})
 	AuthTimeout = policy.NewDuration("auth_timeout", 5*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: time.Minute,
-		About: "is how long a connection may stay open without a valid token. 5 s: a slow phone needs 2 s, and a silent connection uses a socket during this time."})
+		About: "is how long a connection may stay open without a valid token. A slow phone needs about 2 seconds. A longer timeout lets unauthenticated clients tie up more sockets."})
 )
 
 func beforeNextPing(p *policy.Policy, timeout time.Duration) error {

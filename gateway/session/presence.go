@@ -19,17 +19,17 @@ const (
 	presenceField  = "online"
 )
 
-// maxPresenceCalls bounds the users whom one Tick reports as offline. When a network
-// fails, 100,000 users may go offline at once, and it does no harm to report them slowly.
+// maxPresenceCalls limits the presence reports per Tick. A network outage can disconnect 100,000 users at
+// once, and reporting them is not urgent.
 const maxPresenceCalls = 250
 
 // presenceReporter reports online status to user entities. It holds only users with a scheduled or
 // in-flight report, so its size is bounded by the users who had a session within PresenceDelay.
 // Each user has at most one call in flight, which keeps reports in order.
 type presenceReporter struct {
-	method *entity.Method               // nil: no feature uses presence
-	online protoreflect.FieldDescriptor // the field of its request
-	due    atomic.Int64                 // the next turn is not earlier than this, in Unix milliseconds; 0: there is none
+	method *entity.Method               // nil if the presence feature is not registered
+	online protoreflect.FieldDescriptor // the request's online field
+	due    atomic.Int64                 // earliest scheduled report in Unix milliseconds, or 0 if none
 
 	mu      sync.Mutex // guards the fields below
 	updates map[userKey]*presenceUpdate
@@ -38,12 +38,12 @@ type presenceReporter struct {
 // presenceUpdate is a pending report of one user's online status.
 type presenceUpdate struct {
 	caller   entity.Caller
-	reported bool  // the last reported state; by default offline
-	online   bool  // the current state: whether the user has a session
-	sent     bool  // the state that the call in progress reports
+	reported bool  // whether the user was last reported as online
+	online   bool  // whether the user currently has a session
+	sent     bool  // the status in the in-flight report
 	inFlight bool  // a call is in progress
-	retry    bool  // the last call was refused because of an overload
-	at       int64 // when the next call is due if none is in progress, in Unix milliseconds
+	retry    bool  // the last report failed because of overload
+	at       int64 // when the next report is due, in Unix milliseconds
 }
 
 func (p *presenceReporter) init(r *entity.Registry) error {
@@ -53,7 +53,7 @@ func (p *presenceReporter) init(r *entity.Registry) error {
 	}
 	p.online = p.method.New().ProtoReflect().Descriptor().Fields().ByName(presenceField)
 	if p.online == nil || p.online.Kind() != protoreflect.BoolKind || p.method.On != pb.Kind_USER {
-		return errors.New(presenceMethod + " is not a method on users with a bool " + presenceField)
+		return errors.New(presenceMethod + " must be a user method with a bool field named " + presenceField)
 	}
 	return nil
 }
@@ -74,7 +74,8 @@ func (p *presenceReporter) lingers(k userKey) bool {
 	return u != nil && u.reported
 }
 
-// markOnline records a user's first session, and reports whether a call has to be made.
+// markOnline records that a user's first session has opened. If it returns true, the caller must call
+// reportPresence.
 func (p *presenceReporter) markOnline(caller entity.Caller) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,15 +86,14 @@ func (p *presenceReporter) markOnline(caller entity.Caller) bool {
 		p.updates[k] = &presenceUpdate{caller: caller, online: true, sent: true, inFlight: true}
 		return true
 	case u.reported && !u.inFlight:
-		delete(p.updates, k) // The user was not reported as offline yet.
+		delete(p.updates, k) // Cancel the pending offline report.
 	default:
 		u.online = true
 	}
 	return false
 }
 
-// markOffline records that a user's last session has ended. This is not reported before the time
-// at.
+// markOffline records that a user's last session has closed, and schedules the report for the given time.
 func (p *presenceReporter) markOffline(caller entity.Caller, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,13 +105,13 @@ func (p *presenceReporter) markOffline(caller entity.Caller, at time.Time) {
 		p.updates[k] = u
 		p.schedule(u, at)
 	case !u.reported && !u.inFlight:
-		delete(p.updates, k) // The user was not reported as online yet.
+		delete(p.updates, k) // Cancel the pending online report.
 	default:
 		u.online = false
 	}
 }
 
-// schedule sets the time of a turn. The caller holds mu.
+// schedule sets the time at which u is reported. The caller holds mu.
 func (p *presenceReporter) schedule(u *presenceUpdate, at time.Time) {
 	u.at = at.UnixMilli()
 	if due := p.due.Load(); due == 0 || u.at < due {
@@ -119,8 +119,8 @@ func (p *presenceReporter) schedule(u *presenceUpdate, at time.Time) {
 	}
 }
 
-// Tick does the periodic work that belongs to no session. It is cheap if nothing is due.
-// The owner of the connections calls it, even if there are no connections. It reports whether it has left work for the next call.
+// Tick runs the hub's periodic work: room occupancy signals, card refreshes and presence reports. Call it
+// regularly, even without connections. It is cheap if nothing is due, and returns true if work remains.
 func (h *Hub) Tick(now time.Time) (more bool) {
 	h.tickRooms(now)
 	if h.cards.round(now) {
@@ -158,7 +158,7 @@ func (p *presenceReporter) begin(now time.Time) (due []userKey) {
 	return due
 }
 
-// reportPresence makes the call for a user whose turn has begun.
+// reportPresence submits a user's presence report, which must already be marked as in flight.
 func (h *Hub) reportPresence(k userKey) {
 	call, ok := h.presence.call(k)
 	if !ok {
@@ -172,7 +172,7 @@ func (h *Hub) reportPresence(k userKey) {
 	})
 }
 
-// call returns the call for a user. There is none if no feature uses presence.
+// call builds the Presence.Changed call for a user. ok is false if that method is not registered.
 func (p *presenceReporter) call(k userKey) (c *entity.Call, ok bool) {
 	if p.method == nil {
 		return nil, false
@@ -187,7 +187,6 @@ func (p *presenceReporter) call(k userKey) (c *entity.Call, ok bool) {
 	return &entity.Call{Method: p.method, To: u.caller.Ref(), Caller: u.caller, Req: req}, true
 }
 
-// onPresenceResult handles the result of a call.
 func (h *Hub) onPresenceResult(k userKey, r entity.Result) {
 	if r.Err != nil {
 		h.metrics.presenceFailed.Inc()
@@ -199,9 +198,8 @@ func (h *Hub) onPresenceResult(k userKey, r entity.Result) {
 	h.cards.markChanged(k)
 }
 
-// end ends the call of a user, and reports whether the next one has to be made at once. A
-// call that was refused because of an overload is repeated once, later. Other errors are
-// not retried, because the call would fail again.
+// end completes a user's report, and returns true if another must be sent immediately. A report rejected
+// because of overload is retried once. Other errors are permanent and not retried.
 func (p *presenceReporter) end(k userKey, refused bool, later time.Time) (next bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,7 +211,7 @@ func (p *presenceReporter) end(k userKey, refused bool, later time.Time) (next b
 	switch {
 	case u.reported == u.online:
 		delete(p.updates, k)
-	case u.online && !u.retry: // The user came back during the report that they are offline.
+	case u.online && !u.retry: // The user reconnected while the offline report was in flight.
 		u.sent, u.inFlight = true, true
 		return true
 	default:

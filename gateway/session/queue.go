@@ -9,26 +9,25 @@ import (
 )
 
 const (
-	// maxReplyBytes bounds one reply. Features split their results into pages that are
-	// smaller. A larger reply is refused, so that no phone has to load it.
+	// maxReplyBytes limits the size of a reply, to protect mobile clients. Features paginate their results
+	// to stay below it.
 	maxReplyBytes = 256 << 10
-	// unauthenticatedBytes is the budget of a queue before the token is verified. It is
-	// enough for a refusal or a ping, and for the reply to connect.
+	// unauthenticatedBytes is the send queue budget before authentication. It fits an error, a ping or the
+	// connect reply.
 	unauthenticatedBytes = 64 << 10
 
-	// firstBufferBytes is a size of Go's allocator, and no power of two: else the beginnings of all
-	// buffers would compete for the same few places in the processor's caches.
+	// firstBufferBytes is a buffer's initial capacity. It is a Go allocator size class but not a power of
+	// two, which would map the start of every buffer to the same CPU cache sets.
 	firstBufferBytes = 3456
-	// keptBufferBytes bounds the buffers that are returned to the pool, so that a burst
-	// does not use memory forever.
+	// keptBufferBytes is the largest buffer that is returned to the pool, so that memory is released after
+	// a burst.
 	keptBufferBytes = 64 << 10
 )
 
-// queue has the data that waits to be written to one connection: whole frames, in
-// order. It has a buffer only while there is such data.
+// queue is a connection's send queue of complete frames. It holds a buffer only while it is not empty.
 type queue struct {
 	buf      *buffer
-	frames   int  // in buf
+	frames   int  // number of frames in buf
 	unsent   int  // bytes that the socket had not accepted after the last write
 	budget   int  // bytes
 	notified bool // Conn.Dirty was called for the current data
@@ -69,8 +68,8 @@ func (q *queue) acceptsEvent(n int) bool {
 	return pending == 0 || pending+n <= q.budget
 }
 
-// acceptsReply reports whether a reply may be queued. A reply is not stored anywhere else,
-// and the client has requested it. So replies may exceed the budget, up to a limit.
+// acceptsReply reports whether an n-byte reply may be queued. Unlike events, replies cannot be reread from
+// a log, so they may exceed the budget up to a hard limit.
 func (q *queue) acceptsReply(n int) bool { return q.pending()+n <= 2*q.budget+maxReplyBytes }
 
 // room returns how many bytes of missed events may be queued. They may use half of the
@@ -84,15 +83,15 @@ func (q *queue) open() *buffer {
 	return q.buf
 }
 
-// append adds whole frames.
+// append queues n complete frames.
 func (q *queue) append(frames []byte, n int) {
 	b := q.open()
 	b.b = append(b.b, frames...)
 	q.frames += n
 }
 
-// take empties the queue. The caller must release the buffer. It is nil if the queue was
-// empty.
+// take empties the queue and returns its buffer, or nil if it was empty. The caller must release the
+// buffer.
 func (q *queue) take() (b *buffer, frames int) {
 	b, frames = q.buf, q.frames
 	q.buf, q.frames, q.notified = nil, 0, false
@@ -111,14 +110,13 @@ func appendFramed(dst []byte, p wire.Protocol, fill func([]byte) []byte) []byte 
 	return p.Close(fill(p.Open(dst)), mark)
 }
 
-// appendReply appends a reply or a push in a frame of its own. It panics if r cannot be
-// encoded. That would be a bug, because texts from clients were checked when they
-// arrived.
+// appendReply appends a reply or push as one frame. It panics if r cannot be encoded, which indicates a
+// bug, because client-supplied strings are validated on arrival.
 func appendReply(dst []byte, p wire.Protocol, r *protocol.Reply) []byte {
 	return appendFramed(dst, p, func(dst []byte) []byte {
 		out, err := p.AppendReply(dst, r)
 		if err != nil {
-			panic("session: a reply cannot be encoded: " + err.Error())
+			panic("session: cannot encode reply: " + err.Error())
 		}
 		return out
 	})

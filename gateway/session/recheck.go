@@ -5,17 +5,19 @@ import (
 	"kith/actors/pb"
 )
 
-// Who may watch the comments on a post is decided by other entities: the tribe, the author and the reader. So no event
-// of that log ends the channel. Instead, whatever may have changed the answer makes the session recheck the channel: it
-// passes no signals until its position has been read again, and ends if there is none.
+// Access to a post's comments depends on other entities: the tribe, the author and the reader. The
+// thread's own log therefore has no event for a loss of access. Instead, any change that might affect
+// access triggers a recheck. The session drops the channel's signals until it has reread the position, and
+// unsubscribes if access is denied.
 
-// recheckEvery is the number of signals of a busy thread, one a second, after which a session checks its channel without
-// a reason. That is for changes which name nobody, such as a tribe that is no longer public. Meanwhile the client
-// learns only how many comments there are. Sessions take turns, so that 20,000 do not check at once.
-// With 30, checking was more than half of what a busy thread costs (kith load tribe).
+// recheckEvery is the interval, in seconds, at which a session rechecks access to a busy thread. This
+// catches changes that notify no specific user, such as a tribe becoming private. Until then, the client
+// learns only the comment count. Rechecks are staggered by user to spread the load. At 30 seconds, they
+// made up over half of a busy thread's cost (kith load tribe).
 const recheckEvery = 120
 
-// recheckBlocked lets somebody who was just blocked find out what they may still watch. Their own log says nothing.
+// recheckBlocked rechecks the subscriptions of a user who was just blocked, since the block does not
+// appear in that user's own log.
 func (h *Hub) recheckBlocked(e *entity.Event) {
 	blocked, ok := e.Body.(*pb.PersonBlocked)
 	if !ok {
@@ -40,7 +42,7 @@ func (s *Session) recheckWatched() {
 	}
 }
 
-// onSignal reacts to a signal that was passed to the session. The caller holds mu.
+// onSignal triggers the access rechecks that a signal calls for. The caller holds mu.
 func (s *Session) onSignal(e *entity.Event, named bool) {
 	switch e.Body.(type) {
 	case *pb.AccessChanged:

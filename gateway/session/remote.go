@@ -7,13 +7,14 @@ import (
 	"kith/actors/entity"
 )
 
-// In a cluster, somebody is online or in a room if they are on any node. So each hub tells the others who comes and leaves.
+// In a cluster, a user is online, or in a room, if that is true on any node. Each hub therefore broadcasts
+// its presence changes to the other nodes.
 
 // remotePresence tracks the users who are online on other nodes. Remote room occupants are tracked
 // by rooms.
 type remotePresence struct {
-	watcher  atomic.Pointer[func(entity.PresenceChange)] // nil: there are no other nodes
-	notifyMu sync.Mutex                                  // held from looking whether a user is here until the watcher knows it
+	watcher  atomic.Pointer[func(entity.PresenceChange)] // nil outside a cluster
+	notifyMu sync.Mutex                                  // makes reading and broadcasting a user's status atomic
 
 	mu    sync.RWMutex // guards nodes
 	nodes map[userKey]uint8
@@ -28,7 +29,8 @@ func (r *remotePresence) has(k userKey) bool {
 	return r.nodes[k] > 0
 }
 
-// WatchPresence has moved called for everybody who comes to this node or to a room here, or leaves, and sometimes again. It must not block.
+// WatchPresence registers moved to be called when a user comes online, goes offline, or enters or leaves a
+// room on this node. moved may receive duplicates, and must not block.
 func (h *Hub) WatchPresence(moved func(entity.PresenceChange)) {
 	h.remote.watcher.Store(&moved)
 	h.rooms.mu.Lock()
@@ -36,7 +38,7 @@ func (h *Hub) WatchPresence(moved func(entity.PresenceChange)) {
 	h.rooms.moved = moved
 }
 
-// broadcastPresence tells the other nodes whether a user is online here.
+// broadcastPresence sends a user's local online status to the other nodes.
 func (h *Hub) broadcastPresence(c entity.Caller) {
 	if moved := h.remote.watcher.Load(); moved != nil {
 		h.remote.notifyMu.Lock()
@@ -45,7 +47,7 @@ func (h *Hub) broadcastPresence(c entity.Caller) {
 	}
 }
 
-// LocalPresence returns a move for everybody who is online on this node, and for each of their rooms.
+// LocalPresence returns a snapshot of this node's online users and room occupants.
 func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 	h.each(func(s *Session) {
 		all = append(all, entity.PresenceChange{Tenant: s.caller.Tenant, User: s.caller.User})
@@ -69,7 +71,8 @@ func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 	return all
 }
 
-// ApplyRemotePresence takes a move on another node. For each node, coming and leaving must alternate.
+// ApplyRemotePresence applies a presence change from another node. A node's joins and leaves for the same
+// user must alternate.
 func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 	k := userKey{m.Tenant, entity.UserNumber(m.Tenant, m.User)}
 	if m.Room != 0 {
@@ -90,7 +93,8 @@ func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 	h.cards.markChanged(k)
 }
 
-// applyRemote seats somebody whom another node has let in, whether there is room or not, or lets them go.
+// applyRemote adds or removes an occupant who is connected to another node. It ignores the room's
+// capacity, which that node has checked.
 func (all *rooms) applyRemote(ref entity.Ref, number uint64, m entity.PresenceChange) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -103,7 +107,8 @@ func (all *rooms) applyRemote(ref entity.Ref, number uint64, m entity.PresenceCh
 	all.unseat(ref, number)
 }
 
-// SignalsLost has all sessions check the channels that their clients have subscribed to, because a signal that ends one may be lost.
+// SignalsLost rechecks all explicit subscriptions. Call it when signals may have been lost, since one of
+// them could have revoked access.
 func (h *Hub) SignalsLost() {
 	h.each((*Session).recheckAll)
 	h.flush()

@@ -11,33 +11,33 @@ import (
 	"kith/gateway/wire"
 )
 
-// rooms knows who is in each room: whoever has a session that has subscribed to its channel. Nothing else does, so nobody
-// is left behind by a crash or a lost connection. A room is dropped with its last guest.
+// rooms tracks the occupants of each room. Occupancy is derived only from live subscriptions, so a crash
+// or a lost connection leaves no stale occupants. A room's entry is deleted when its last occupant leaves.
 type rooms struct {
-	mu      sync.RWMutex // guards the fields below; a session's mu may be held when it is locked
+	mu      sync.RWMutex // guards the fields below; acquired after Session.mu
 	of      map[entity.Ref]*room
-	changed map[entity.Ref]*room        // those in which people have come or gone since the last round
-	next    time.Time                   // of the next round
-	moved   func(entity.PresenceChange) // tells the other nodes of a cluster; nil: there are none
+	changed map[entity.Ref]*room        // rooms whose occupancy changed since the last round
+	next    time.Time                   // earliest start of the next round
+	moved   func(entity.PresenceChange) // notifies the other nodes; nil outside a cluster
 }
 
 type room struct {
-	occupants    []*occupant // by ticket
+	occupants    []*occupant // sorted by JoinOrder
 	byNumber     map[uint64]*occupant
-	tickets      uint64 // the last one
+	tickets      uint64 // the last JoinOrder assigned
 	joined, left uint32 // since the last round
 }
 
 // occupant is a user in a room. All sessions of the user share one seat.
 type occupant struct {
 	entity.Occupant
-	blocked  []uint64 // as in entity.RoomAccess
+	blocked  []uint64 // see entity.RoomAccess.Blocked
 	sessions []*Session
-	nodes    int // the other ones on which they are in the room
+	nodes    int // number of other nodes on which the user is in this room
 }
 
-// occupancyInterval is how often a room hears that people have come or gone. A signal for each of them would be 50 million frames
-// while 10,000 come.
+// occupancyInterval is the minimum time between a room's occupancy signals. Without batching, 10,000 joins
+// would send 50 million frames.
 const occupancyInterval = time.Second
 
 // InRoom implements entity.RoomPresence.
@@ -63,13 +63,14 @@ func (h *Hub) Occupants(ref entity.Ref, after uint64, limit int) (page []entity.
 	return page, len(r.occupants)
 }
 
-// index returns the place of the first guest whose ticket is not less than one.
+// index returns the index of the first occupant with JoinOrder >= ticket.
 func (r *room) index(ticket uint64) int {
 	i, _ := slices.BinarySearchFunc(r.occupants, ticket, func(o *occupant, t uint64) int { return cmp.Compare(o.JoinOrder, t) })
 	return i
 }
 
-// enter lets a session into a room, unless that is full. If it is there already, only whom it does not hear is updated.
+// enter adds a session to a room, or returns false if the room is full. If the session is already there,
+// it only updates the user's block list.
 func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -84,7 +85,7 @@ func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) 
 	return true
 }
 
-// seat returns a guest, who may be new. The caller holds mu.
+// seat returns a user's occupant entry, creating it if necessary. The caller holds mu.
 func (all *rooms) seat(ref entity.Ref, number uint64, user string) *occupant {
 	r := all.of[ref]
 	if r == nil {
@@ -110,7 +111,7 @@ func (all *rooms) broadcast(ref entity.Ref, o *occupant) {
 	}
 }
 
-// leave takes a session out of a room, if the channel is one and the session is there.
+// leave removes a session from a room. It does nothing if ref is not a room that the session is in.
 func (all *rooms) leave(ref entity.Ref, s *Session) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -124,7 +125,7 @@ func (all *rooms) leave(ref entity.Ref, s *Session) {
 	all.unseat(ref, s.caller.Number)
 }
 
-// unseat frees the seat of a guest, unless they are still there. The caller holds mu.
+// unseat removes an occupant who has no sessions left on any node. The caller holds mu.
 func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	r := all.of[ref]
 	o := r.byNumber[number]
@@ -141,7 +142,8 @@ func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	}
 }
 
-// appendRecipients appends the sessions in a room whose users have not blocked a speaker. No user has the number 0.
+// appendRecipients appends a room's sessions, except for users who have blocked speaker. A speaker of 0
+// selects all sessions.
 func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64) []*Session {
 	all.mu.RLock()
 	defer all.mu.RUnlock()
@@ -155,7 +157,7 @@ func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64
 	return to
 }
 
-// recipients returns the sessions that get an event for watchers. It is used like subscribersOf.
+// recipients is like subscribersOf, but for a room message it excludes users who have blocked the sender.
 func (h *Hub) recipients(e *entity.Event) []*Session {
 	said, ok := e.Body.(*pb.RoomMessage)
 	if !ok {
@@ -165,7 +167,7 @@ func (h *Hub) recipients(e *entity.Event) []*Session {
 	return h.watchers
 }
 
-// tickRooms tells each room how many are there, if people have come or gone.
+// tickRooms sends an occupancy signal to each room whose occupants have changed.
 func (h *Hub) tickRooms(now time.Time) {
 	crowds := h.rooms.round(now)
 	if len(crowds) == 0 {
@@ -185,11 +187,11 @@ func (h *Hub) tickRooms(now time.Time) {
 	}
 }
 
-// round returns what has happened in the rooms since the last round, if the next one is due.
+// round returns and resets each room's occupancy changes. It returns nil if the next round is not due.
 func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomOccupancy {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if wait := all.next.Sub(now); len(all.changed) == 0 || wait > 0 && wait <= occupancyInterval { // More: the clock was set back.
+	if wait := all.next.Sub(now); len(all.changed) == 0 || wait > 0 && wait <= occupancyInterval { // A longer wait means that the clock moved backward.
 		return nil
 	}
 	all.next = now.Add(occupancyInterval)
@@ -202,18 +204,18 @@ func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomOccupancy {
 	return crowds
 }
 
-// onRoomStatus reacts to a change of the user's standing in a room, and reports whether they are there to hear of it.
-// Otherwise any admin could send signals to anybody. The caller holds mu.
+// onRoomStatus handles a change to the user's status in a room, and reports whether to deliver the signal.
+// Only occupants receive it, or else any room admin could send signals to any user. The caller holds mu.
 func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStatusChanged) bool {
 	c := s.find(ref)
-	if changed.Kind != pb.RoomStatus_MUTED && changed.Kind != pb.RoomStatus_ALLOWED { // An admin hears everybody, and may be a minor.
+	if changed.Kind != pb.RoomStatus_MUTED && changed.Kind != pb.RoomStatus_ALLOWED { // An admin receives everyone's messages and may be a minor, so recheck access.
 		s.recheck(c)
 	}
 	return c != nil && c.stage == stageKnown
 }
 
-// acceptsByPriority reports whether a signal may be queued. What is said in a room with a low priority is dropped before other
-// signals, and with a high one after them.
+// acceptsByPriority reports whether a signal may be queued. As the queue fills, low-priority room messages
+// are dropped first, then ordinary signals, then high-priority room messages.
 func (q *queue) acceptsByPriority(e *entity.Event, n int) bool {
 	switch said, _ := e.Body.(*pb.RoomMessage); said.GetPriority() {
 	case pb.SendToRoomRequest_LOW:

@@ -14,13 +14,13 @@ import (
 	"kith/gateway/wire"
 )
 
-// state is a stage in the life of a session. It only increases.
+// state is a session's lifecycle state. It only moves forward.
 type state uint8
 
 const (
 	opened     state = iota // no command has arrived yet
 	connecting              // the connect command is being handled
-	refused                 // connect was refused; the client cannot try again on this connection
+	refused                 // connect failed, and cannot be retried on this connection
 	connected
 	closed
 )
@@ -32,18 +32,17 @@ type Session struct {
 	hub       *Hub
 	conn      Conn
 	protocol  wire.Protocol
-	due       atomic.Int64                   // the next time that Tick has something to do, in Unix milliseconds
-	keyStatus atomic.Pointer[auth.KeyStatus] // for the key of the session's token
+	due       atomic.Int64                   // earliest deadline for Tick, in Unix milliseconds
+	keyStatus atomic.Pointer[auth.KeyStatus] // status of the key that signed the session's token
 
-	// mu guards the fields below. It is held only briefly, at most while a few hundred
-	// bytes are copied, and never during calls to other objects, except for the hub's
-	// index.
+	// mu guards the fields below. It is held only long enough to copy a few hundred bytes, and never
+	// across calls to other components except the hub's indexes.
 	mu      sync.Mutex
 	state   state
-	reading bool  // a read of logs is in progress
-	stale   bool  // a recheck was requested during that read, so positions from it do not answer it
+	reading bool  // a logRead is in flight
+	stale   bool  // a recheck was requested during the in-flight read, so another read is needed
 	behind  bool  // a channel may lag, be unannounced or ending, or need a recheck
-	page    uint8 // how many events the next read requests
+	page    uint8 // page size of the next read, in events
 	dialect wire.Dialect
 	id      clientID
 
@@ -52,26 +51,26 @@ type Session struct {
 	out    queue
 
 	own      channel          // the user's own log
-	channels []channel        // other logs by id, without the compact ones
-	compact  []compactChannel // the compact ones; the most active last
+	channels []channel        // all other non-compact channels, sorted by id
+	compact  []compactChannel // most recently active last
 	last     logID            // the log that was read last
-	ended    uint64           // the latest revision of a position with which a channel ends
-	clock    uint32           // counts deliveries, to find the least recently active channel
+	ended    uint64           // highest revision at which a channel was found to have ended
+	clock    uint32           // logical clock for LRU channel eviction
 
 	waiting      []*protocol.Command // commands that arrived while connecting
-	waitingBytes int                 // their size in bytes
-	refusals     int32               // refused requests minus granted ones, at least 0
-	shared       int32               // subscriptions to people that were free since the last granted request
+	waitingBytes int                 // total size of waiting
+	refusals     int32               // rate-limited requests minus allowed requests, never negative
+	shared       int32               // card subscriptions exempted from the rate limit since the last charged request
 
-	// In Unix milliseconds; 0: never.
+	// Deadlines in Unix milliseconds. Zero means none.
 	authBy, expiresAt, pingAt, pongBy, retryAt int64
 }
 
 // Open creates the session of a connection that was just accepted.
 func (h *Hub) Open(conn Conn, p wire.Protocol) *Session { return h.OpenSince(conn, p, h.Now()) }
 
-// OpenSince creates the session of a connection that was accepted earlier, such as a
-// WebSocket after its handshake. AuthTimeout begins at that time.
+// OpenSince is like Open for a connection accepted earlier, such as a WebSocket that has finished its
+// handshake. AuthTimeout is measured from accepted.
 func (h *Hub) OpenSince(conn Conn, p wire.Protocol, accepted time.Time) *Session {
 	s := &Session{hub: h, conn: conn, protocol: p, dialect: wire.Dialect{Protocol: p}, page: maxPage}
 	s.out.budget = unauthenticatedBytes
@@ -82,9 +81,8 @@ func (h *Hub) OpenSince(conn Conn, p wire.Protocol, accepted time.Time) *Session
 	return s
 }
 
-// unlock releases mu and then does what the change requires: it tells the connection that
-// there is something to write, and starts the next read. Use it to release mu after a
-// change.
+// unlock releases mu, then notifies the connection of queued data and starts the next read if one is
+// needed. Use it instead of mu.Unlock after modifying the session.
 func (s *Session) unlock() {
 	r, wanted, dirty := s.unlockAndPlan()
 	if dirty {
@@ -95,10 +93,10 @@ func (s *Session) unlock() {
 	}
 }
 
-// unlockAndPlan releases mu, even after a panic, and returns what has to be done now.
+// unlockAndPlan returns the follow-up work for unlock. It releases mu even if it panics.
 func (s *Session) unlockAndPlan() (r logRead, wanted, dirty bool) {
 	defer s.mu.Unlock()
-	r, wanted = s.nextRead() // First, because it may end channels, which queues a push.
+	r, wanted = s.nextRead() // May queue an unsubscribe push, so it must run first.
 	dirty = s.out.buf != nil && !s.out.notified
 	s.out.notified = s.out.notified || dirty
 	return r, wanted, dirty
@@ -111,8 +109,8 @@ func (s *Session) Authenticated() bool {
 	return s.policy != nil
 }
 
-// Flush writes what is queued. It reports whether the session has ended. Then the caller
-// only has to close the connection.
+// Flush writes the send queue to the connection. If it returns true, the session has ended and the caller
+// must close the connection.
 func (s *Session) Flush() (over bool) {
 	s.mu.Lock()
 	over = s.state == closed
@@ -136,8 +134,7 @@ func (s *Session) Flush() (over bool) {
 	return over
 }
 
-// Fail ends the session because of an error of package wire, which means that the client
-// violated the protocol.
+// Fail closes the session after a protocol violation. err is an error from package wire.
 func (s *Session) Fail(err error) {
 	s.mu.Lock()
 	defer s.unlock()
@@ -146,21 +143,21 @@ func (s *Session) Fail(err error) {
 	s.end(d, err.Error())
 }
 
-// Disconnect ends the session for a reason of the server.
+// Disconnect closes the session and sends the client d's code and reason.
 func (s *Session) Disconnect(d *Disconnect) {
 	s.mu.Lock()
 	defer s.unlock()
 	s.end(d, "")
 }
 
-// gone reports whether the session has ended, so that its results are not needed any more.
+// gone reports whether the session has closed. The backend uses it to cancel reads.
 func (s *Session) gone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state == closed
 }
 
-// Closed ends a session whose connection is closed.
+// Closed releases the session after its connection has closed.
 func (s *Session) Closed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,8 +165,8 @@ func (s *Session) Closed() {
 	s.out.drop()
 }
 
-// end ends the session. The last frame has the reason; if that is empty, it has d.Reason.
-// The caller holds mu.
+// end closes the session and queues a final frame with reason, which defaults to d.Reason. The caller
+// holds mu.
 func (s *Session) end(d *Disconnect, reason string) {
 	if s.state == closed {
 		return
@@ -185,7 +182,7 @@ func (s *Session) end(d *Disconnect, reason string) {
 	s.hub.metrics.sessions.Dec()
 	s.hub.metrics.closed.WithLabelValues(d.Name).Inc()
 	if d == Slow || d == gone {
-		s.out.drop() // The client does not read it.
+		s.out.drop() // The client will never read the queued data.
 	}
 	if d == gone {
 		return
@@ -227,7 +224,7 @@ func (s *Session) failAs(id, code uint32, temporary bool, err *entity.Error) {
 	s.out.frames++
 }
 
-// Tick does the work that is due. It is cheap if no work is due.
+// Tick sends pings and enforces the session's deadlines. It is cheap if nothing is due.
 func (s *Session) Tick(now time.Time) {
 	ms := now.UnixMilli()
 	if ms < s.due.Load() && !s.keyStatus.Load().Revoked() {
@@ -254,7 +251,7 @@ func (s *Session) Tick(now time.Time) {
 	s.schedule()
 }
 
-// ping sends a ping, to check whether the client is still connected. The caller holds mu.
+// ping queues a ping and sets the pong deadline. The caller holds mu.
 func (s *Session) ping(now time.Time) {
 	b := s.out.open()
 	b.b = appendFramed(b.b, s.protocol, s.protocol.AppendPing)
@@ -263,7 +260,7 @@ func (s *Session) ping(now time.Time) {
 	s.pingAt = now.Add(PingEvery.Of(s.policy)).UnixMilli()
 }
 
-// schedule sets the next time that Tick has something to do. The caller holds mu.
+// schedule sets s.due to the earliest deadline. The caller holds mu.
 func (s *Session) schedule() {
 	if s.state == closed {
 		return

@@ -218,7 +218,7 @@ func TestSession_PanicIsContained(t *testing.T) {
 			if got := fc.got(); len(got) == 0 || got[len(got)-1] != "close 3004" {
 				t.Errorf("got %q, want close 3004", got)
 			}
-			if !strings.Contains(log.String(), "a session panicked") {
+			if !strings.Contains(log.String(), "session panicked") {
 				t.Errorf("log = %q, want the panic", log.String())
 			}
 			if other.session.state != connected {
@@ -248,4 +248,12 @@ func TestSession_RateLimitIsPerUser(t *testing.T) {
 	}
 	expect(t, ping(phone), "error 111")
 	expect(t, ping(laptop), "error 111")
+}
+
+func TestDisconnect_ReasonsFitCloseFrame(t *testing.T) {
+	for _, d := range disconnects {
+		if frame := wire.AppendClose(nil, d.Code, d.Reason); !strings.HasSuffix(string(frame), d.Reason) {
+			t.Errorf("%s: the reason is truncated: %q", d.Name, frame)
+		}
+	}
 }

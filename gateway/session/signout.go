@@ -7,28 +7,24 @@ import (
 	"kith/actors/pb"
 )
 
-// When a device is signed out, or its user was erased or does not meet a requirement any more, an
-// event is published, after the results of all earlier calls. If the device of a session was registered
-// before that, the session is already in the index, and oust ends it. Devices.Connect refuses
-// all later sessions.
+// Signing out a device, or erasing or restricting a user, publishes an event after the results of all
+// earlier calls. No session can slip through: a session registered before the event is already in the
+// index, where endSignedOut finds it, and Devices.Connect rejects any later session.
 
-// signOutCounters is the number of counters, which all users share. They take 16 KiB.
-// When a user signs out a device, the HTTP API also checks the devices of the users with
-// the same counter once more.
+// signOutCounters is the number of sign-out counters that users are hashed to. A collision only makes the
+// HTTP API recheck another user's devices.
 const signOutCounters = 4096
 
 func (h *Hub) signOutsOf(tenant entity.Tenant, number uint64) *atomic.Uint32 {
 	return &h.signOuts[(number^uint64(tenant))%signOutCounters]
 }
 
-// SignOuts returns a number that changes when a device of the caller's user is signed out or
-// the user is restricted, and sometimes in other cases. After a change, earlier checks of the user's devices are no
-// longer valid.
+// SignOuts returns a counter that changes when the caller's user is restricted or has a device signed out.
+// It may also change spuriously. Any change invalidates cached checks of the user's devices.
 func (h *Hub) SignOuts(c entity.Caller) uint32 { return h.signOutsOf(c.Tenant, c.Number).Load() }
 
-// endIfSignedOut ends the session if err says that its device was signed out or that its user is
-// restricted. The command gets no reply, because an error code would hide the disconnect code
-// from the app.
+// endIfSignedOut closes the session and returns true if err means that the device was signed out or the
+// user is restricted. It sends no error reply, which would hide the disconnect code from the app.
 func (s *Session) endIfSignedOut(err *entity.Error) bool {
 	var why *Disconnect
 	switch err.Code {
@@ -45,7 +41,8 @@ func (s *Session) endIfSignedOut(err *entity.Error) bool {
 	return true
 }
 
-// signedOutBy returns which devices an event in a user's log ends, and why. For most events it returns nil.
+// signedOutBy returns a predicate for the devices that a user event disconnects, and the reason. It
+// returns nil for all other events.
 func signedOutBy(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
 	all := func(string) bool { return true }
 	switch out := e.Body.(type) {
@@ -64,13 +61,13 @@ func signedOutBy(e *entity.Event) (ends func(device string) bool, why *Disconnec
 	return nil, nil
 }
 
-// SignedOutDevices returns which devices of its user an event ends, or nil if none.
+// SignedOutDevices returns a predicate for the devices that e disconnects, or nil if there are none.
 func (*Hub) SignedOutDevices(e *entity.Event) func(device string) bool {
 	ends, _ := signedOutBy(e)
 	return ends
 }
 
-// endSignedOut ends the sessions that an event ends.
+// endSignedOut closes the sessions of the devices that e signs out.
 func (h *Hub) endSignedOut(e *entity.Event) {
 	ends, why := signedOutBy(e)
 	if ends == nil {

@@ -9,12 +9,10 @@ import (
 	"kith/actors/pb"
 )
 
-// A client watches a conversation by subscribing to its channel. This is the only way to
-// receive a conversation that is too large to name its members in events. It works like
-// connecting, but for one channel: the session first adds the channel and then reads its
-// position, so that no event is lost in between.
+// A client watches a conversation by subscribing to its channel explicitly, which is the only way to
+// receive a large conversation's events. As when connecting, the session adds the channel before reading
+// its position, so that no event is lost in between.
 
-// subscribe handles a subscribe command.
 func (s *Session) subscribe(id uint32, req *protocol.SubscribeRequest) {
 	if s.hub.cards.method != nil && strings.HasPrefix(req.Channel, personChannel) {
 		s.subscribePerson(id, req)
@@ -31,8 +29,8 @@ func (s *Session) subscribe(id uint32, req *protocol.SubscribeRequest) {
 	})
 }
 
-// beginWatch adds the channel, or refuses the command. The ticket is the channel's field
-// used. With it, watch recognizes the channel after its position was read.
+// beginWatch adds the channel for a subscribe command, or replies with an error. ticket is the value of
+// channel.used, which lets watch detect that the channel was replaced during the position read.
 func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref entity.Ref, ticket uint32, ok bool) {
 	s.mu.Lock()
 	defer s.unlock()
@@ -63,7 +61,7 @@ func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref ent
 	return ref, c.used, true
 }
 
-// watchable returns the log of a channel, or refuses the command.
+// watchable resolves a channel name for a subscribe command, or replies with an error.
 func (s *Session) watchable(id uint32, name string) (ref entity.Ref, ok bool) {
 	ref, ok = s.hub.parseChannel(name, s.caller)
 	switch {
@@ -79,23 +77,22 @@ func (s *Session) watchable(id uint32, name string) (ref entity.Ref, ok bool) {
 	return ref, false
 }
 
-// failWatch refuses a subscribe command. The text is the same whether the user may not
-// read the conversation, has left it, or it does not exist. The caller holds mu.
+// failWatch rejects a subscribe command, using the same error for inaccessible and nonexistent
+// conversations. The caller holds mu.
 func (s *Session) failWatch(id uint32) {
 	s.fail(id, errSubscriptionDenied)
 }
 
-// requestAgain requests a channel that the server has already given to the client,
-// possibly without telling it yet. This happens if a client watched a conversation while
-// it was large, and reconnects when it is small: the server may subscribe the client
-// before its own subscribe command arrives. Only the client's own subscription continues
-// where it was disconnected. It also happens if a conversation has just become large, and
-// with SDKs that ignore channels which the server adds later. The caller holds mu.
+// requestAgain replaces a server-side subscription with the client's explicit one, which carries the
+// position to recover from. The caller holds mu. Both subscriptions can exist when:
+//   - a watched conversation became small while the client was offline, and the server subscribed first;
+//   - a conversation has just become large;
+//   - the SDK ignores server-side subscriptions added after connecting.
 func (s *Session) requestAgain(c *channel) {
 	if c.stage == stageKnown {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), unsubscribedMoved)
 		c.pos = noPosition
-	} // In other stages the event after pos has named the user, so pos is correct.
+	} // In other stages, pos was set by an event addressed to the user and remains valid.
 	c.stage, c.used = stageRequested, s.nextActivity()
 }
 
@@ -128,14 +125,13 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 	}
 }
 
-// failUnsubscribed refuses a subscribe command that the client has revoked. The caller holds mu.
+// failUnsubscribed rejects a pending subscribe command that the client has canceled. The caller holds mu.
 func (s *Session) failUnsubscribed(id uint32) {
 	s.failAs(id, entity.Conflict.Wire(), true, errSubscriptionCanceled)
 }
 
-// unsubscribe ends a subscription that the client began. For other channels it succeeds
-// without an effect: after an error, SDKs would drop the connection, and a client cannot
-// leave a channel that the server subscribed it to. The caller holds mu.
+// unsubscribe ends an explicit subscription. Clients cannot end server-side subscriptions, but the command
+// still succeeds, because SDKs drop the connection on an error. The caller holds mu.
 func (s *Session) unsubscribe(id uint32, name string) {
 	if user, ok := strings.CutPrefix(name, personChannel); ok {
 		for _, waits := range s.hub.cards.unfollow(s, user) {

@@ -6,16 +6,16 @@ import (
 	"kith/actors/entity"
 )
 
-// subscriberIndex maps a conversation to the sessions that have its channel. A conversation is
-// indexed on its first event for watchers, by one scan of all sessions; after that, sessions update
-// the index themselves. Small conversations have no such events and cost nothing.
+// subscriberIndex maps a conversation to the sessions that hold its channel. A conversation is indexed
+// lazily, by scanning all sessions when it first publishes to subscribers. After that, sessions keep the
+// index up to date. Small conversations address their members directly and are never indexed.
 type subscriberIndex [subscriberShards]subscriberShard
 
 const (
-	// subscriberShards is the number of locks of the index, as for the index of users.
+	// subscriberShards is the number of lock stripes. See userShards.
 	subscriberShards = 64
-	// maxIndexedChannels bounds the conversations of a shard; 64 Ki in all. A conversation
-	// without sessions takes about 100 bytes.
+	// maxIndexedChannels limits the conversations indexed per shard. An entry without sessions uses about
+	// 100 bytes.
 	maxIndexedChannels = 1024
 )
 
@@ -39,10 +39,10 @@ func (x *subscriberIndex) remove(ref entity.Ref, s *Session) {
 	x.change(ref, func(all map[*Session]struct{}) { delete(all, s) })
 }
 
-// change changes the sessions of a conversation, if it is in the index.
+// change applies how to a conversation's session set, if the conversation is indexed.
 func (x *subscriberIndex) change(ref entity.Ref, how func(map[*Session]struct{})) {
 	if !x.has(ref) {
-		return // The usual case. If it is added later, search finds this session.
+		return // If the conversation is indexed later, buildIndex finds this session.
 	}
 	shard := x.shard(ref)
 	shard.mu.Lock()
@@ -52,8 +52,7 @@ func (x *subscriberIndex) change(ref entity.Ref, how func(map[*Session]struct{})
 	}
 }
 
-// has reports whether a conversation is in the index, because it had an event for
-// watchers.
+// has reports whether a conversation is indexed.
 func (x *subscriberIndex) has(ref entity.Ref) bool {
 	shard := x.shard(ref)
 	shard.mu.RLock()
@@ -74,7 +73,7 @@ func (x *subscriberIndex) ensure(ref entity.Ref) bool {
 		shard.of = map[entity.Ref]map[*Session]struct{}{}
 	}
 	if len(shard.of) >= maxIndexedChannels {
-		for old := range shard.of { // Any entry can be removed, because its sessions can be searched for again.
+		for old := range shard.of { // Evict an arbitrary entry. It is rebuilt on demand.
 			delete(shard.of, old)
 			break
 		}
@@ -94,11 +93,11 @@ func (x *subscriberIndex) appendAll(to []*Session, ref entity.Ref) []*Session {
 	return to
 }
 
-// subscribersOf returns the sessions that have a channel. Only the goroutine that publishes
-// calls it. That goroutine clears the slice afterwards.
+// subscribersOf returns the sessions that hold a channel. The result aliases h.watchers, so only the
+// publishing goroutine may call it, and must clear the slice afterward.
 func (h *Hub) subscribersOf(ref entity.Ref) []*Session {
 	if !h.subscribers.ensure(ref) {
-		// From now on, a session that adds the channel is added to the index by subscriberIndex.add.
+		// Sessions that subscribe during the scan add themselves, because the entry now exists.
 		h.metrics.searches.Inc()
 		h.buildIndex(ref)
 	}

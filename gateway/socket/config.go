@@ -17,64 +17,60 @@ import (
 	"kith/gateway/session"
 )
 
-// Config has the settings of a Server. Hub is required.
+// Config configures a Server. Only Hub is required.
 type Config struct {
 	Hub *session.Hub
 
-	// Listen are the addresses to listen on; default 127.0.0.1:8000, for WebSockets.
+	// Listen lists the addresses to listen on. Default: WebSocket on 127.0.0.1:8000.
 	Listen []Listener
-	// Shared allows other servers of the same user at these addresses. The kernel spreads
-	// new connections over all of them.
+	// Shared lets other servers run by the same OS user listen on the same addresses. The kernel balances
+	// new connections among them.
 	Shared bool
-	// TLS is used at all of these addresses; nil: no TLS. Its GetCertificate must not
-	// block.
+	// TLS, if not nil, enables TLS on all listeners. Its GetCertificate must not block.
 	TLS *tls.Config
-	// Insecure allows clients to send their token unencrypted over a network: without
-	// TLS, from another machine, and not through one of Proxies.
+	// Insecure allows unencrypted connections from remote clients, which exposes their tokens. Loopback
+	// clients and trusted proxies never need TLS.
 	Insecure bool
-	// Origins are the websites whose pages may connect, in the form of the header Origin
-	// ("https://chat.example.com"); "*" allows all. Pages from the server's own host are
-	// always allowed, and so are clients that send no Origin, because they are not
-	// browsers.
+	// Origins lists the allowed values of the Origin header, such as "https://chat.example.com", or "*"
+	// for all. Pages on the server's own host and non-browser clients, which send no Origin, are always
+	// allowed.
 	Origins []string
 
-	// MaxConnections caps the connections at all addresses together; 0: the limit of open
-	// files minus FileReserve. Excess connections are closed at once and counted.
+	// MaxConnections limits the total connections across all listeners. Excess connections are closed
+	// immediately. Default: the open file limit minus FileReserve.
 	MaxConnections int
-	// FileReserve is the number of open files reserved for the store and the other
-	// listeners at their limits; default 2,000. A process that runs out of open files
-	// loses every connection.
+	// FileReserve is the number of file descriptors reserved for the store and the other listeners.
+	// Running out of descriptors would drop every connection. Default: 2,000.
 	FileReserve int
-	// MaxPerAddress caps the connections from one IPv4 address or one IPv6 network of 64
-	// bits; default 200, enough for an office behind one address. Loopback has no cap.
+	// MaxPerAddress limits the connections from one IPv4 address or IPv6 /64 network. Loopback is exempt.
+	// Default: 200, enough for an office behind NAT.
 	MaxPerAddress int
-	// Proxies are trusted to tell the client's address, which is then used for
-	// MaxPerAddress. The proxies themselves have no cap.
+	// Proxies lists the proxies that are trusted to report a client's IP address. MaxPerAddress applies to
+	// the reported address instead of the proxy's.
 	Proxies ratelimit.Proxies
-	// MaxUnauthenticated caps the connections that have not sent a valid token yet;
-	// default 3,000: when 10,000 clients reconnect within 10 s, far fewer are
-	// unauthenticated at any moment. Above the cap, a new connection replaces an older
-	// one.
+	// MaxUnauthenticated limits the connections that have not yet sent a valid token. At the limit, a new
+	// connection evicts an older one. Default: 3,000, ample for 10,000 clients reconnecting within 10
+	// seconds.
 	MaxUnauthenticated int
-	// MaxUnauthenticatedBytes bounds the memory for incomplete messages of
-	// unauthenticated connections; default 64 MiB. Above it, their first message may have
-	// at most 4 KiB.
+	// MaxUnauthenticatedBytes limits the memory that buffers partial messages from unauthenticated
+	// connections. While it is exceeded, a connection's first message is limited to 4 KiB. Default: 64
+	// MiB.
 	MaxUnauthenticatedBytes int
-	// Loops is the number of event loops; default one per core.
+	// Loops is the number of event loops. Default: GOMAXPROCS.
 	Loops int
 
-	// HandshakeTimeout bounds the TLS handshake, and then the time until the first
-	// request; default 5 s.
+	// HandshakeTimeout is the time allowed for the TLS handshake, and again for the first request after
+	// it. Default: 5 seconds.
 	HandshakeTimeout time.Duration
-	// SendBufferBytes is the size of the kernel's send buffer of a connection; default
-	// 64 KiB. By itself the kernel would use up to 4 MB.
+	// SendBufferBytes sets each connection's kernel send buffer, which could otherwise grow to 4 MB.
+	// Default: 64 KiB.
 	SendBufferBytes int
 
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics prometheus.Registerer
 
-	addressOf func(netip.Addr) netip.Prefix // the address or network to which MaxPerAddress applies; replaced in tests
+	addressOf func(netip.Addr) netip.Prefix // returns the key for MaxPerAddress; replaced in tests
 	isLocal   func(netip.Addr) bool         // whether an address is on this machine; replaced in tests
 }
 
@@ -129,16 +125,16 @@ func (c Config) withDefaults() (Config, error) {
 func capConnections(wanted, reserve int) (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, fmt.Errorf("read the limit of open files: %w", err)
+		return 0, fmt.Errorf("read the open file limit: %w", err)
 	}
 	files := int(min(limit.Cur, 1<<30))
 	room := files - reserve
 	switch {
 	case room < 1:
-		return 0, fmt.Errorf("the limit of open files is %d, and the store and the other listeners may need %d; raise it (ulimit -n)", files, reserve)
+		return 0, fmt.Errorf("the open file limit is %d, and the store and the other listeners may need %d; raise it (ulimit -n)", files, reserve)
 	case wanted > room:
-		return 0, fmt.Errorf("max connections is %d, but the limit of open files is %d and %d are reserved for the store and the other listeners; "+
-			"at most %d are possible; lower it, or raise the limit (ulimit -n)", wanted, files, reserve, room)
+		return 0, fmt.Errorf("max connections is %d, but the open file limit is %d and %d are reserved for the store and the other listeners; "+
+			"lower it to at most %d, or raise the limit (ulimit -n)", wanted, files, reserve, room)
 	case wanted == 0:
 		return room, nil
 	}

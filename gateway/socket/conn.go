@@ -15,9 +15,8 @@ import (
 	"kith/gateway/wire"
 )
 
-// closeGrace is how long a client has to answer a close frame, or on raw TCP to hang up.
-// Closing a socket that has unread data resets the connection, and then the client may
-// never read why it ended.
+// closeGrace is how long the server waits for the client to close its side. Closing a socket with unread
+// data sends a TCP reset, which could make the client lose the disconnect reason.
 const closeGrace = time.Second
 
 // A phase is the state of a connection.
@@ -27,34 +26,34 @@ const (
 	phaseProxyHeader phase = iota // a trusted proxy may first send a PROXY protocol header
 	phaseTLS                      // the TLS handshake is in progress
 	phaseUpgrade                  // the first HTTP request has not arrived yet
-	phaseOpen                     // there is a session
-	phaseClosing                  // our last frame is written; the client has closeGrace to answer it or hang up
-	phaseAborted                  // the client broke the protocol; it has closeGrace to read our error, and what it sends is ignored
+	phaseOpen                     // the session is open
+	phaseClosing                  // the final frame was sent; waiting up to closeGrace for the client to close
+	phaseAborted                  // an error was sent; input is discarded for up to closeGrace
 	phaseClosed
 )
 
-// A conn is one connection. Only Dirty may be called outside of its loop.
+// A conn is a client connection. All methods except Dirty must be called on its event loop.
 type conn struct {
 	gnet            gnet.Conn
 	loop            *loop
-	session         *session.Session        // nil: the handshake is not complete
-	tls             *tlsState               // nil: no TLS, or its handshake has not begun
-	unauthenticated *ratelimit.Entry[*conn] // nil: the client has sent a valid token
+	session         *session.Session        // nil until the handshake completes
+	tls             *tlsState               // nil until a TLS handshake starts
+	unauthenticated *ratelimit.Entry[*conn] // nil once the client has sent a valid token
 	frames          wire.Decoder
-	address         netip.Prefix // the address or network for MaxPerAddress
-	accepted        int64        // when, in Unix milliseconds
-	closeBy         int64        // in Unix milliseconds; 0: never
-	pinged          int64        // the time until which its pings have used up the allowance, in Unix milliseconds; see ping
+	address         netip.Prefix // key for MaxPerAddress
+	accepted        int64        // Unix milliseconds
+	closeBy         int64        // deadline in Unix milliseconds, or 0 if none
+	pinged          int64        // when the ping rate limit bucket is full again, in Unix milliseconds
 	index           int          // in loop.conns
 	partialBytes    int32        // received bytes of an incomplete message
-	countedBytes    int32        // bytes of it that are counted in Server.unauthenticatedBytes
+	countedBytes    int32        // this connection's share of Server.unauthenticatedBytes
 	protocol        wire.Protocol
 	phase           phase
 	stalled         bool   // in loop.stalled
 	proxied         bool   // the peer is a trusted proxy
-	insecure        bool   // others could read its data, so it must not send a token
+	insecure        bool   // the connection is remote and unencrypted, so it must not carry a token
 	writeClosed     bool   // we have closed our side of the stream
-	pong            []byte // the answer to the last ping among the data being read
+	pong            []byte // pending reply to the latest ping
 }
 
 // onTraffic handles received data.
@@ -76,9 +75,8 @@ func (c *conn) onTraffic() gnet.Action {
 	return gnet.None
 }
 
-// read handles received data that is not encrypted, and that of TLS handshakes. An
-// incomplete message stays in gnet's buffer. It returns false if the connection is closed
-// or was passed to the HTTP server.
+// read handles incoming plaintext or TLS handshake data, leaving any partial message in gnet's buffer. It
+// returns false if the connection was closed or handed off to the HTTP server.
 func (c *conn) read() bool {
 	b, err := c.gnet.Peek(-1)
 	if err != nil || len(b) == 0 {
@@ -90,14 +88,14 @@ func (c *conn) read() bool {
 		return false
 	}
 	c.trackBuffered(len(b) - n)
-	if n > 0 { // For gnet, 0 means all.
-		_, _ = c.gnet.Discard(n) // It cannot fail: there are n bytes.
+	if n > 0 { // Discard(0) would discard everything.
+		_, _ = c.gnet.Discard(n) // Cannot fail, because n bytes are buffered.
 	}
 	return true
 }
 
-// consume handles the complete messages at the beginning of b. It returns their size, and
-// false if the connection is closed or was passed to the HTTP server.
+// consume handles the complete messages at the start of b and returns the number of bytes consumed. open
+// is false if the connection was closed or handed off to the HTTP server.
 func (c *conn) consume(b []byte) (n int, open bool) {
 	for open = true; open && c.phase != phaseClosed; {
 		size, phase := 0, c.phase
@@ -118,17 +116,17 @@ func (c *conn) consume(b []byte) (n int, open bool) {
 	return n, open
 }
 
-// flushReplies writes all answers to the received data at once.
+// flushReplies writes the pending pong and the session's queued replies.
 func (c *conn) flushReplies() {
-	if len(c.pong) > 0 && c.phase == phaseOpen && c.gnet.OutboundBuffered() == 0 { // A client that does not read gets no pongs.
+	if len(c.pong) > 0 && c.phase == phaseOpen && c.gnet.OutboundBuffered() == 0 { // Skip the pong if the socket is full.
 		c.send(c.pong)
 	}
 	c.pong = nil
 	c.flush()
 }
 
-// send writes to the client. gnet buffers what the socket does not accept. After an error
-// the connection is dead.
+// send writes b to the client. gnet buffers any bytes that the socket does not accept, and closes the
+// connection on error.
 func (c *conn) send(b []byte) {
 	switch {
 	case c.phase == phaseClosed:
@@ -139,8 +137,8 @@ func (c *conn) send(b []byte) {
 	}
 }
 
-// readProxyHeader handles the PROXY protocol header of a trusted proxy, if there is one and it is
-// complete. It returns the size of the header.
+// readProxyHeader consumes an optional PROXY protocol header from a trusted proxy. It returns the header's
+// size, or 0 if it is absent or incomplete.
 func (c *conn) readProxyHeader(b []byte) (n int, open bool) {
 	client, n, err := wire.ParseProxyHeader(b)
 	switch {
@@ -172,11 +170,11 @@ func (c *conn) startProtocol() {
 	}
 }
 
-// errInsecure refuses a client that would have to send its token unencrypted over a network.
+// errInsecure rejects a remote client that connects without TLS.
 var errInsecure = &wire.UpgradeError{Status: wire.StatusForbidden, Msg: session.Unencrypted.Reason}
 
-// upgrade handles the HTTP request that opens a WebSocket, once it is complete. It
-// returns the size of the request.
+// upgrade handles a connection's first HTTP request, by opening a WebSocket or handing the connection to
+// the HTTP server. It returns the number of bytes consumed.
 func (c *conn) upgrade(b []byte) (n int, open bool) {
 	s := c.loop.server
 	protocols := s.protocols[listenerKey(c.gnet.LocalAddr())]
@@ -203,7 +201,7 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 	if c.proxied {
 		client := s.cfg.Proxies.Client(u.ForwardedFor)
 		if client.IsValid() && !c.setClient(client) {
-			return len(b), c.refuse(&wire.UpgradeError{Status: wire.StatusTooMany, Msg: "there are too many connections from this address"})
+			return len(b), c.refuse(&wire.UpgradeError{Status: wire.StatusTooMany, Msg: "too many connections from your IP address"})
 		}
 	}
 	c.openSession(u.Protocol)
@@ -211,17 +209,16 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 	return n, c.phase != phaseClosed
 }
 
-// openSession opens the session.
 func (c *conn) openSession(p wire.Protocol) {
 	c.phase, c.closeBy, c.protocol = phaseOpen, 0, p
-	// HTTP connections keep the kernel's buffer, which adapts to the client's network.
+	// Limit the send buffer only now, so that HTTP connections keep the kernel's autotuning.
 	if err := c.gnet.SetWriteBuffer(c.loop.server.cfg.SendBufferBytes); err != nil {
-		c.loop.server.cfg.Log.Warn("the send buffer of a socket cannot be limited", "error", err)
+		c.loop.server.cfg.Log.Warn("cannot set socket send buffer size", "error", err)
 	}
 	c.session = c.loop.server.cfg.Hub.OpenSince(c, p, time.UnixMilli(c.accepted))
 }
 
-// refuse answers a request that cannot open a WebSocket.
+// refuse rejects a WebSocket handshake with an HTTP error response.
 func (c *conn) refuse(err error) (open bool) {
 	refusal, ok := err.(*wire.UpgradeError)
 	if !ok {
@@ -239,10 +236,10 @@ func (c *conn) refuse(err error) (open bool) {
 	return true
 }
 
-// admit returns an error if a request may not open a WebSocket here.
+// admit checks the path and origin of a WebSocket handshake.
 func (c *Config) admit(u *wire.Upgrade) error {
 	if u.Path != wire.SocketPath {
-		return &wire.UpgradeError{Status: wire.StatusNotFound, Msg: "WebSockets are at " + wire.SocketPath}
+		return &wire.UpgradeError{Status: wire.StatusNotFound, Msg: "the WebSocket endpoint is " + wire.SocketPath}
 	}
 	if u.Origin == "" || slices.Contains(c.Origins, u.Origin) || slices.Contains(c.Origins, "*") {
 		return nil
@@ -250,7 +247,7 @@ func (c *Config) admit(u *wire.Upgrade) error {
 	if origin, err := url.Parse(u.Origin); err == nil && origin.Host == u.Host {
 		return nil
 	}
-	return &wire.UpgradeError{Status: wire.StatusForbidden, Msg: "pages of this origin may not connect here; the operator can add it to origins"}
+	return &wire.UpgradeError{Status: wire.StatusForbidden, Msg: "this origin is not allowed; ask the server's operator to add it to the origins setting"}
 }
 
 // receive handles one message at the beginning of b. It returns the size of the message,
@@ -288,7 +285,7 @@ func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error
 	return m, n, err
 }
 
-// message handles a complete message. It returns false if the connection is over.
+// message handles a complete message. It returns false if the connection should be closed.
 func (c *conn) message(m wire.Message) bool {
 	switch {
 	case m.Op == wire.Close:
@@ -318,9 +315,9 @@ const (
 	pingBurstWindow = 10 * time.Second // allows 100 pings at once
 )
 
-// ping prepares the answer to a ping. Of several pings that arrive together, only the
-// last is answered, as RFC 6455 §5.5.3 allows. A client that sends too many is
-// disconnected. Pongs count, too, because nothing else limits them.
+// ping applies the ping rate limit and prepares a pong. If several pings arrive together, only the last is
+// answered, as RFC 6455 §5.5.3 allows. Incoming pongs share the limit, because nothing else restricts
+// them.
 func (c *conn) ping(m wire.Message) {
 	now := c.loop.server.cfg.Now().UnixMilli()
 	c.pinged = max(c.pinged, now) + pingInterval.Milliseconds()
@@ -361,8 +358,7 @@ func (c *conn) Write(b []byte) (unsent int) {
 	return unsent
 }
 
-// flush writes what the session has queued, and closes the connection if the session is
-// over.
+// flush writes the session's send queue, and closes the connection if the session has ended.
 func (c *conn) flush() {
 	defer c.recoverPanic()
 	switch {
@@ -379,7 +375,7 @@ func (c *conn) flush() {
 	full := c.gnet.OutboundBuffered() > 0
 	switch {
 	case over && full:
-		c.close() // The client does not read, so it would not read the last frame either.
+		c.close() // The client is not reading, so do not wait for it.
 	case over:
 		c.finish()
 	case full && !c.stalled:
@@ -393,23 +389,22 @@ func (c *conn) finish() {
 		c.phase = phaseClosing
 		c.closeBy = c.loop.server.cfg.Now().Add(closeGrace).UnixMilli()
 	}
-	if c.protocol == wire.Stream || c.phase == phaseAborted { // It cannot answer with a close frame that we could read.
+	if c.protocol == wire.Stream || c.phase == phaseAborted { // No close frame is expected from the client.
 		c.closeWrite()
 	}
 }
 
-// closeWrite closes our side of the stream. The client then reads the end and hangs up.
+// closeWrite half-closes the connection, so that the client reads EOF and disconnects.
 func (c *conn) closeWrite() {
 	if !c.writeClosed {
 		c.writeClosed = true
 		if c.tls != nil {
-			_ = c.tls.CloseWrite() // As below.
+			_ = c.tls.CloseWrite()
 		}
-		_ = syscall.Shutdown(c.gnet.Fd(), syscall.SHUT_WR) // After an error the connection is dead.
+		_ = syscall.Shutdown(c.gnet.Fd(), syscall.SHUT_WR) // An error means that the connection is already dead.
 	}
 }
 
-// disconnect disconnects the client with a reason.
 func (c *conn) disconnect(d *session.Disconnect) {
 	defer c.recoverPanic()
 	if c.session == nil {
@@ -419,7 +414,7 @@ func (c *conn) disconnect(d *session.Disconnect) {
 	c.session.Disconnect(d)
 }
 
-// tick checks the deadlines.
+// tick enforces the connection's deadlines.
 func (c *conn) tick(now time.Time) {
 	defer c.recoverPanic()
 	switch {
@@ -433,8 +428,7 @@ func (c *conn) tick(now time.Time) {
 	}
 }
 
-// recoverPanic is deferred. It recovers from a panic and closes only this connection. Otherwise
-// the panic would end the process and every connection.
+// recoverPanic contains a panic by closing only this connection. It must be deferred.
 func (c *conn) recoverPanic() {
 	if r := recover(); r != nil {
 		c.loop.server.logPanic(r)
@@ -444,9 +438,9 @@ func (c *conn) recoverPanic() {
 	}
 }
 
-// close closes the connection at once. gnet calls OnClose before it returns.
+// close closes the connection immediately. gnet calls OnClose synchronously.
 func (c *conn) close() {
 	if err := c.loop.gnet.Close(c.gnet); err != nil {
-		c.loop.server.cfg.Log.Warn("a connection was not closed cleanly", "error", err)
+		c.loop.server.cfg.Log.Warn("cannot close connection", "error", err)
 	}
 }

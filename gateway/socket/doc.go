@@ -1,27 +1,22 @@
-// Package socket listens for all clients with gnet, and passes bytes between connections
-// and sessions. It handles TLS, frames, buffers, deadlines and file descriptors, but not
-// the content of messages. HTTP connections are passed on to an HTTP server: see
-// http.go.
+// Package socket accepts client connections with gnet and moves bytes between them and their sessions. It
+// handles TLS, framing, buffering, deadlines and connection limits, but does not interpret messages. HTTP
+// connections are handed off to an HTTP server (see http.go).
 //
-// WebSockets and raw TCP differ only in their framing and in how a connection begins and
-// ends. A WebSocket begins with its handshake and ends with a close frame, which the
-// client answers. Raw TCP is for Kith's own clients: it begins with the first command,
-// and ends with a disconnect push and the end of the stream. Everything else is the same,
-// including the limits.
+// WebSocket and raw TCP differ only in framing and in how they open and close. A WebSocket starts with an
+// HTTP upgrade and ends with an exchange of close frames. Raw TCP, used by Kith's own clients, starts with
+// the first command and ends with a disconnect push and EOF. The same limits apply to both.
 //
-// A connection belongs to one event loop, which does everything with it: reading,
-// writing, closing. Other goroutines only add it to its loop's list of dirty connections,
-// which have something to write. Flush then wakes each loop once, and the loop writes the
-// queue of each dirty connection with one system call. Nothing may block a loop.
+// Each connection belongs to one event loop, which does all of its reading, writing and closing. Other
+// goroutines only mark a connection as dirty, meaning that it has data to write. [Server.Flush] then wakes
+// each loop once, and the loop writes each dirty connection's queue with one system call. Code on a loop
+// must never block.
 //
-// Three properties of gnet explain the design of this package:
-//
-//   - Its engine stops without an error when the process runs out of file descriptors. So
-//     the number of connections is capped well below that. Each loop accepts its own
-//     connections, so that it closes an excess one before it accepts the next. If the
-//     engine stops unexpectedly, Run returns an error.
-//   - It has no deadlines. So each loop checks all of its connections once a second, a
-//     few at a time.
-//   - It does not report when a full socket can take data again. So the loop retries full
-//     sockets forty times a second.
+// The design works around three limitations of gnet:
+//   - The engine stops silently if the process runs out of file descriptors, so connections are capped
+//     well below that limit. Each loop accepts its own connections, and closes an excess connection before
+//     accepting the next. Run returns an error if the engine stops unexpectedly.
+//   - There are no deadlines, so each loop checks all of its connections once per second, in small
+//     batches.
+//   - There is no notification when a full socket becomes writable, so each loop retries full sockets 40
+//     times per second.
 package socket

@@ -10,23 +10,22 @@ import (
 	"kith/gateway/wire"
 )
 
-// handshake is a TLS handshake. It runs on its own goroutine, because it needs much CPU
-// time and crypto/tls cannot resume a handshake that had to wait for data. It starts when
-// the client's first message is complete, so silent connections cost nothing. The number
-// of handshakes that compute at the same time is limited, to leave CPU time for connected
-// clients.
+// handshake runs a TLS handshake on its own goroutine, because handshakes are CPU-intensive and crypto/tls
+// cannot perform them without blocking. The goroutine starts only once the ClientHello has arrived, so
+// silent connections cost nothing. A semaphore limits concurrent handshake computation to leave CPU time
+// for connected clients.
 type handshake struct {
-	net.Conn // gnet's, for the addresses
+	net.Conn // the gnet connection, used only for its addresses
 	conn     *conn
-	cpuSlots chan struct{} // a semaphore with one element for each handshake that computes
+	cpuSlots chan struct{} // semaphore held while computing, but not while waiting for data
 
 	mu       sync.Mutex // guards the fields below
-	readable sync.Cond  // in has data, or the connection is closed
+	readable sync.Cond  // signaled when data arrives or the connection closes
 	in       []byte     // received from the client, not read yet
 	out      []byte     // to be written to the client
 	closed   bool       // the connection is closed
 	done     bool
-	err      error // the result, once over
+	err      error // valid once done is set
 }
 
 const (
@@ -34,21 +33,21 @@ const (
 	recordHeaderBytes = 5
 	// recordTypeHandshake is the type of the first record of every connection.
 	recordTypeHandshake = 22
-	// maxHelloBytes bounds a client's first message. 8 KiB: browsers send 2 KiB, with
-	// post-quantum keys.
+	// maxHelloBytes limits the size of the ClientHello. Browsers send about 2 KiB, including post-quantum
+	// keys.
 	maxHelloBytes = 8 << 10
-	// maxHandshakeBuffer bounds the received data that a handshake has not read yet, in
-	// addition to the body of the client's first request, which may follow right away.
-	// 16 KiB: an HTTP header, and the overhead of TLS.
+	// maxHandshakeBuffer limits the unread data buffered during a handshake. It covers TLS overhead and
+	// HTTP headers. feedHandshake allows extra room for a request body that follows immediately.
 	maxHandshakeBuffer = 16 << 10
 )
 
-// feedHandshake handles received bytes during a handshake. It returns how many it has taken.
+// feedHandshake passes received bytes to the TLS handshake, starting it if necessary. It returns the
+// number of bytes consumed.
 func (c *conn) feedHandshake(b []byte) (n int, open bool) {
 	h, ok := c.pendingHandshake()
 	if ok {
 		h.feed(b)
-		room := wire.MaxSkippedBytes // If the client sends too much, it gets an error after the handshake.
+		room := wire.MaxSkippedBytes // Lets an oversized request get a proper error after the handshake.
 		if c.loop.server.overMemoryBudget() {
 			room = maxBytesUnderPressure
 		}
@@ -70,7 +69,7 @@ func (c *conn) feedHandshake(b []byte) (n int, open bool) {
 	h = &handshake{Conn: c.gnet, conn: c, cpuSlots: c.loop.server.handshakeSlots, in: append([]byte(nil), b...)}
 	h.readable.L = &h.mu
 	c.tls = &tlsState{Conn: tlsloop.Server(h, c.loop.server.cfg.TLS)}
-	go h.run(c.tls.Conn.Conn) // It ends with the handshake or with the connection.
+	go h.run(c.tls.Conn.Conn) // Exits when the handshake finishes or the connection closes.
 	return len(b), true
 }
 
@@ -82,8 +81,8 @@ func (c *conn) pendingHandshake() (h *handshake, ok bool) {
 	return h, ok
 }
 
-// advanceHandshake writes the handshake's output to the client, and continues once the handshake is
-// over.
+// advanceHandshake writes pending handshake output. Once the handshake completes, it starts the
+// application protocol.
 func (c *conn) advanceHandshake() {
 	h, ok := c.pendingHandshake()
 	if !ok {
@@ -94,14 +93,14 @@ func (c *conn) advanceHandshake() {
 	h.out = nil
 	h.mu.Unlock()
 	if len(out) > 0 {
-		_, _ = c.gnet.Write(out) // After an error the connection is dead.
+		_, _ = c.gnet.Write(out) // gnet closes the connection on error.
 	}
 	switch {
 	case c.phase == phaseClosed || !over:
 		return
 	case err != nil:
 		c.loop.server.metrics.tlsFailures.Inc()
-		c.loop.server.cfg.Log.Debug("a TLS handshake failed", "error", err)
+		c.loop.server.cfg.Log.Debug("TLS handshake failed", "error", err)
 		c.tls = nil
 		c.abort()
 		c.closeWrite()
@@ -127,13 +126,12 @@ func (h *handshake) run(t *tls.Conn) {
 	h.wakeLoop()
 }
 
-// perform does the handshake and turns a panic into an error. Otherwise the panic would end
-// the process.
+// perform runs the handshake and converts any panic to an error.
 func (h *handshake) perform(t *tls.Conn) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			h.conn.loop.server.logPanic(r)
-			err = errors.New("it panicked")
+			err = errors.New("TLS handshake panicked")
 		}
 	}()
 	return t.Handshake()
@@ -145,7 +143,7 @@ func (h *handshake) wakeLoop() {
 	h.conn.loop.wake()
 }
 
-// Read waits for data from the client. Meanwhile another handshake may compute.
+// Read blocks until the client sends data, and releases the CPU slot while it waits.
 func (h *handshake) Read(b []byte) (int, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

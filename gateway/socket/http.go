@@ -24,29 +24,28 @@ import (
 	"kith/gateway/wire"
 )
 
-// An httpConn is an HTTP connection. Like every connection it was accepted by an event loop,
-// which passed it to the HTTP server, where each connection has its own goroutine. If a later
-// request on it is for a WebSocket, the connection returns to a loop: see Upgrade. That
-// happens with proxies that reuse connections.
+// An httpConn is a connection that an event loop has handed off to the HTTP server, which serves it on its
+// own goroutine. A proxy may later reuse the connection for a WebSocket, in which case Upgrade moves it
+// back to a loop.
 type httpConn struct {
 	server              *Server
-	*tlsloop.PrefixConn // the decrypted stream: the socket, or TLS on it
+	*tlsloop.PrefixConn // the plaintext stream
 	remote              net.Addr
 	tcp                 *net.TCPConn
-	tls                 *tlsState   // nil: no TLS
-	protocols           Protocols   // of the listener that accepted it
-	upgraded            atomic.Bool // it has returned to a loop, which closes it
+	tls                 *tlsState   // nil without TLS
+	protocols           Protocols   // protocols that the accepting listener allows
+	upgraded            atomic.Bool // an event loop owns the connection again
 }
 
-// RemoteAddr returns the address of the client, also behind a trusted proxy.
+// RemoteAddr returns the client's address, taken from the PROXY protocol header if there was one.
 func (g *httpConn) RemoteAddr() net.Addr { return g.remote }
 
-// writeGrace is how long after its read deadline a connection can still write. 5 s: this is
-// enough to send a slow client the error.
+// writeGrace is how long writes are allowed after the read deadline, so that a slow client can still be
+// sent an error.
 const writeGrace = 5 * time.Second
 
-// SetReadDeadline also bounds writes, because TLS answers some messages while it reads. A
-// caller that needs more time to write sets its own deadline afterwards.
+// SetReadDeadline also sets a write deadline, because a TLS read may need to write. To allow more time for
+// writing, call SetWriteDeadline afterward.
 func (g *httpConn) SetReadDeadline(t time.Time) error {
 	if t.IsZero() {
 		return g.SetDeadline(t)
@@ -54,7 +53,7 @@ func (g *httpConn) SetReadDeadline(t time.Time) error {
 	return errors.Join(g.PrefixConn.SetReadDeadline(t), g.SetWriteDeadline(t.Add(writeGrace)))
 }
 
-// CloseWrite closes our side of the stream.
+// CloseWrite half-closes the connection.
 func (g *httpConn) CloseWrite() (err error) {
 	if g.tls != nil {
 		err = g.tls.CloseWrite()
@@ -75,8 +74,8 @@ type httpHandoff struct {
 	fd         int
 	protocols  Protocols
 	remote     netip.Addr
-	from       netip.Prefix // the address that httpListener.waiting counts it for
-	plaintext  []byte       // received and not encrypted, or decrypted
+	from       netip.Prefix // key in httpListener.waiting
+	plaintext  []byte       // request data already received and, with TLS, decrypted
 	ciphertext []byte       // received over TLS and not decrypted yet
 	tls        *tlsState
 }
@@ -90,13 +89,12 @@ type httpListener struct {
 	server  *Server
 }
 
-// maxBacklog is how many connections may wait for the HTTP server to accept them. 256:
-// meanwhile they count neither as sockets nor as HTTP connections, so their file
-// descriptors come out of FileReserve.
+// maxBacklog limits the connections waiting for the HTTP server to accept them. No other limit covers
+// them, so their file descriptors come out of FileReserve.
 const maxBacklog = 256
 
-// maxBacklogPerAddress is how many of them may come from one address, so that a client that
-// opens thousands per second leaves room for others.
+// maxBacklogPerAddress limits one IP address's share of the accept backlog, so that a connection flood
+// cannot lock out other clients.
 const maxBacklogPerAddress = maxBacklog / 4
 
 func newHTTPListener(s *Server) *httpListener {
@@ -115,9 +113,9 @@ func (g *httpListener) Accept() (net.Conn, error) {
 			c, err := l.netConn(g.server)
 			switch {
 			case err != nil:
-				g.server.cfg.Log.Warn("a connection cannot be passed to the HTTP server", "error", err)
-			case c.tcp.RemoteAddr() == nil: // The client has disconnected. gnet would panic if the connection returned to it.
-				_ = c.tcp.Close() // The client has disconnected already.
+				g.server.cfg.Log.Warn("cannot hand off connection to the HTTP server", "error", err)
+			case c.tcp.RemoteAddr() == nil: // The client has disconnected, and gnet would panic on a later Upgrade.
+				_ = c.tcp.Close()
 			default:
 				return c, nil
 			}
@@ -127,7 +125,7 @@ func (g *httpListener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends Accept and closes the connections that wait for it.
+// Close unblocks Accept and closes the connections in the backlog.
 func (g *httpListener) Close() error {
 	g.end.Do(func() { close(g.ended) })
 	for {
@@ -142,21 +140,22 @@ func (g *httpListener) Close() error {
 
 func (g *httpListener) Addr() net.Addr { return g.server.Addr(HTTP) }
 
-// maxUnsentBytes bounds what the kernel keeps of an HTTP response beyond what it has sent: two buffers of a download.
+// maxUnsentBytes is the TCP_NOTSENT_LOWAT value for HTTP connections. It equals two download buffers.
 const maxUnsentBytes = 128 << 10
 
-// netConn turns the file descriptor into a connection of package net.
+// netConn wraps the handed-off file descriptor in an httpConn.
 func (l *httpHandoff) netConn(s *Server) (*httpConn, error) {
 	f := os.NewFile(uintptr(l.fd), "tcp")
 	c, err := net.FileConn(f)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return nil, fmt.Errorf("take a connection from its loop: %w", err)
+		return nil, fmt.Errorf("detach connection from event loop: %w", err)
 	}
-	// Otherwise the kernel takes megabytes for each client that does not read. What is on its way does not count, so fast lines stay fast.
+	// Limit unsent data, or the kernel would buffer megabytes for each stalled client. In-flight data is
+	// not limited, so throughput is unaffected.
 	if raw, err := c.(*net.TCPConn).SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
 			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsentBytes)
-		}) // It works without, too.
+		}) // Best effort.
 	}
 	g := &httpConn{
 		server: s, protocols: l.protocols, tls: l.tls, tcp: c.(*net.TCPConn),
@@ -170,12 +169,12 @@ func (l *httpHandoff) netConn(s *Server) (*httpConn, error) {
 	return g, nil
 }
 
-// errBacklogFull refuses a connection because too many wait for the HTTP server.
-var errBacklogFull = &wire.UpgradeError{Status: wire.StatusUnavailable, Msg: "there are too many connections; try again"}
+// errBacklogFull rejects a connection when the HTTP accept backlog is full.
+var errBacklogFull = &wire.UpgradeError{Status: wire.StatusUnavailable, Msg: "the server has too many connections; try again"}
 
-// handOffHTTP passes the connection to the HTTP server, with the received part of its first
-// request. It returns false, because the loop has nothing more to do with the connection,
-// unless the connection has to be refused.
+// handOffHTTP transfers the connection and the plaintext received so far to the HTTP server. On success it
+// returns false, so that the loop releases the connection. It returns true if the connection must stay on
+// the loop to receive an error response.
 func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 	httpListener := c.loop.server.httpListener
 	select {
@@ -189,12 +188,12 @@ func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 	fd, err := c.gnet.Dup()
 	if err != nil {
 		httpListener.waiting.Release(c.address)
-		c.loop.server.cfg.Log.Warn("a connection cannot be passed to the HTTP server", "error", err)
+		c.loop.server.cfg.Log.Warn("cannot hand off connection to the HTTP server", "error", err)
 		return false
 	}
 	l := httpHandoff{fd: fd, protocols: protocols, remote: ratelimit.PeerOf(c.gnet.RemoteAddr()), from: c.address, plaintext: bytes.Clone(clear), tls: c.tls}
 	if c.address.IsValid() {
-		l.remote = c.address.Addr() // A trusted proxy may have sent another address.
+		l.remote = c.address.Addr() // May come from a PROXY protocol header.
 	}
 	if c.tls != nil {
 		l.ciphertext = c.tls.Unread()
@@ -206,7 +205,7 @@ func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 	default:
 	}
 	httpListener.waiting.Release(c.address)
-	_ = syscall.Close(fd) // This is only a duplicate: the connection stays open.
+	_ = syscall.Close(fd) // Closing the duplicate leaves the connection open.
 	if c.tls != nil {
 		c.tls.MoveToLoop(c.gnet, l.ciphertext)
 	}
@@ -216,9 +215,9 @@ func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 // Upgradable reports whether the listener that accepted the connection allows WebSockets.
 func (g *httpConn) Upgradable() bool { return g.protocols&WebSocket != 0 }
 
-// Upgrade returns the connection to a loop, with the header of the request for a
-// WebSocket. It waits until the loop has the connection, so that the connection is always
-// counted. After that the caller may only close it.
+// Upgrade moves the connection to an event loop, which handles request as a WebSocket handshake. It blocks
+// until the loop has registered the connection, so that a connection limit applies at all times.
+// Afterward, the caller may only call Close.
 func (g *httpConn) Upgrade(request []byte) error {
 	loops := *g.server.loops.Load()
 	l := slices.MinFunc(loops, func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
@@ -226,11 +225,11 @@ func (g *httpConn) Upgrade(request []byte) error {
 	if err != nil {
 		return err
 	}
-	g.upgraded.Store(true) // From here on gnet closes it, also after an error.
+	g.upgraded.Store(true) // gnet now owns the connection, even if registration fails.
 	select {
 	case r := <-registered:
 		return r.Err
-	case <-g.server.httpListener.ended: // The loop may have ended already.
+	case <-g.server.httpListener.ended: // The loop may already have stopped.
 		return net.ErrClosed
 	}
 }
@@ -241,7 +240,7 @@ type upgradeHandoff struct {
 	request []byte
 }
 
-// resumeUpgrade continues as if the request for a WebSocket were the connection's first one.
+// resumeUpgrade handles the WebSocket handshake of a connection that has returned from the HTTP server.
 func (c *conn) resumeUpgrade(r *upgradeHandoff) gnet.Action {
 	if c.tls = r.tls; c.tls != nil {
 		c.tls.MoveToLoop(c.gnet, c.tls.Unread())

@@ -19,8 +19,8 @@ type portReservation struct {
 	addr *net.TCPAddr
 }
 
-// reserve binds an address. It fails if another process listens there, unless it is
-// shared, or if the address does not belong to this machine.
+// reserve binds a socket to an address without listening. Unless shared is true, it fails if another
+// process is using the address.
 func reserve(listen string, shared bool) (p portReservation, err error) {
 	at, err := net.ResolveTCPAddr("tcp", listen)
 	if err != nil {
@@ -43,7 +43,7 @@ func reserve(listen string, shared bool) (p portReservation, err error) {
 	if err := gnetsocket.SetReuseAddr(p.fd, 1); err != nil {
 		return p, err
 	}
-	if shared && at.Port != 0 { // A port that the system chooses must be a free one.
+	if shared && at.Port != 0 { // Never share a system-assigned port.
 		if err := gnetsocket.SetReuseport(p.fd, 1); err != nil {
 			return p, err
 		}
@@ -51,8 +51,8 @@ func reserve(listen string, shared bool) (p portReservation, err error) {
 	if err := syscall.Bind(p.fd, sa); err != nil {
 		return p, os.NewSyscallError("bind", err)
 	}
-	// Otherwise only after bind: with this option, bind succeeds beside another server that uses it
-	// too.
+	// For unshared ports, set SO_REUSEPORT only after bind, so that bind fails if another server is using
+	// the port.
 	if err := gnetsocket.SetReuseport(p.fd, 1); err != nil {
 		return p, err
 	}
@@ -86,13 +86,13 @@ func boundAddr(fd int) (*net.TCPAddr, error) {
 	case *syscall.SockaddrInet6:
 		return net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.AddrFrom16(name.Addr), uint16(name.Port))), nil
 	}
-	return nil, fmt.Errorf("a listener has the unknown address %v", name)
+	return nil, fmt.Errorf("unsupported listener address %v", name)
 }
 
 // Protocols is the set of protocols that a listener accepts.
 type Protocols uint8
 
-// One address can have both WebSockets and HTTP: WebSocket|HTTP.
+// Protocols that a listener can accept. WebSocket and HTTP can share an address.
 const (
 	WebSocket Protocols = 1 << iota
 	HTTP                // all other HTTP requests; see Server.HTTP
@@ -128,8 +128,8 @@ func (s *Server) reserve() (addrs []string, err error) {
 	return addrs, nil
 }
 
-// listenerKey normalizes the address of a listener for comparisons. If a listener accepts
-// connections at all addresses, gnet reports an empty IP address and the system reports [::].
+// listenerKey normalizes a listener's address for use as a map key. For a wildcard listener, gnet reports
+// an empty IP address while the kernel reports [::].
 func listenerKey(addr net.Addr) netip.AddrPort {
 	tcp, ok := addr.(*net.TCPAddr)
 	if !ok {
@@ -143,8 +143,7 @@ func listenerKey(addr net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(ip, spot.Port())
 }
 
-// releasePorts closes the sockets of reserve. The loops have their own listeners by then, or
-// will never have any.
+// releasePorts closes the port reservations once the loops are listening or have failed to start.
 func (s *Server) releasePorts() {
 	for _, p := range s.reservations {
 		_ = syscall.Close(p.fd) // Nothing was written.

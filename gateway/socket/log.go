@@ -6,7 +6,7 @@ import (
 	"log/slog"
 )
 
-// logger passes gnet's log to slog.
+// logger adapts slog to gnet's logging interface.
 type logger struct{ *slog.Logger }
 
 func (l logger) log(level slog.Level, format string, args []any) {

@@ -18,19 +18,19 @@ type loop struct {
 	server *Server
 	gnet   gnet.EventLoop
 
-	count    atomic.Int32 // connections
+	count    atomic.Int32 // number of connections
 	hasDirty atomic.Bool
 	woken    atomic.Bool // Run is scheduled
 	ticked   atomic.Bool // there was a tick since the last Run
-	retries  atomic.Bool // it is time to retry the stalled connections
+	retries  atomic.Bool // stalled connections are due for a retry
 
 	mu    sync.Mutex // guards dirty
-	dirty []*conn    // they have something to write
+	dirty []*conn    // connections with data to write
 
 	// Only the event loop uses the fields below.
-	conns           []*conn // in no order; conn.index is the index
-	next            int     // index in conns: the next one whose deadlines are checked
-	stalled         []*conn // their sockets are full
+	conns           []*conn // unordered; indexed by conn.index
+	next            int     // index in conns at which checkDeadlines resumes
+	stalled         []*conn // connections whose sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
 	plaintext       []byte  // a buffer for decrypted data
 	unauthenticated ratelimit.EvictionQueue[*conn]
@@ -47,8 +47,7 @@ func (l *loop) wake() {
 	}
 }
 
-// markDirty adds a connection to the dirty list. Its session calls this once between two
-// flushes.
+// markDirty adds a connection to the dirty list. A session calls it at most once between flushes.
 func (l *loop) markDirty(c *conn) {
 	l.mu.Lock()
 	l.dirty = append(l.dirty, c)
@@ -102,7 +101,7 @@ func (l *loop) flushDirty() {
 	l.spare = list
 }
 
-// stall notes that the socket of a connection is full. The first one sets the timer for all.
+// stall schedules a retry for a connection whose socket is full. All stalled connections share one timer.
 func (l *loop) stall(c *conn) {
 	c.stalled = true
 	if l.stalled = append(l.stalled, c); len(l.stalled) == 1 {
@@ -119,12 +118,12 @@ func (l *loop) retry() {
 	l.stalled = nil
 	for _, c := range list {
 		c.stalled = false
-		c.flush() // It is added again if the socket is still full.
+		c.flush() // Calls stall again if the socket is still full.
 	}
 }
 
-// checkDeadlines checks the deadlines of some connections, so that each is checked once a
-// second.
+// checkDeadlines checks the next batch of connections. Batches are sized so that every connection is
+// checked once per second.
 func (l *loop) checkDeadlines(now time.Time) {
 	ticks := l.server.ticksPerSecond()
 	for range (len(l.conns) + ticks - 1) / ticks {
@@ -140,8 +139,7 @@ func (l *loop) checkDeadlines(now time.Time) {
 	}
 }
 
-// drain disconnects a random share of the remaining connections. The share is chosen so
-// that the last ones are disconnected shortly before drainBy.
+// drain disconnects a randomly sized batch of connections, paced to finish shortly before drainBy.
 func (l *loop) drain(now time.Time) {
 	ticks := max(1, time.UnixMilli(l.server.drainBy.Load()).Sub(now)/fastTick)
 	staying := l.activeConns()
@@ -152,7 +150,7 @@ func (l *loop) drain(now time.Time) {
 	}
 }
 
-// activeConns returns the connections that were not told to disconnect yet.
+// activeConns returns the connections that are not yet closing.
 func (l *loop) activeConns() []*conn {
 	var all []*conn
 	for _, c := range l.conns {

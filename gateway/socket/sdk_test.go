@@ -262,3 +262,33 @@ func TestSDK_InvalidToken(t *testing.T) {
 		t.Error("the client still tries to connect")
 	}
 }
+
+func TestSDK_ErrorHasReasonAndParams(t *testing.T) {
+	t.Parallel()
+	for _, c := range clients {
+		t.Run(c.name, func(t *testing.T) {
+			ann := c.server(t).sdk(c.new, c.payload, "ann")
+			ann.connect(t)
+			ann.next(t)
+			request, reason, param, value := `{"txt":1}`, "unknown_field", "field", "txt"
+			if c.payload == "proto" {
+				request, reason, param, value = "\xff", "malformed_protobuf", "type", "SendRequest"
+			}
+			_, err := ann.RPC(testContext(t), "Messages.Send", []byte(request))
+			var sdkErr *centrifuge.Error
+			if !errors.As(err, &sdkErr) || sdkErr.Code != entity.Invalid.Wire() || sdkErr.Temporary {
+				t.Fatalf("error = %v, want a permanent error with code %d", err, entity.Invalid.Wire())
+			}
+			var got struct {
+				Code, Reason, Detail string
+				Params               map[string]string
+			}
+			if err := json.Unmarshal([]byte(sdkErr.Message), &got); err != nil {
+				t.Fatalf("message %q is not JSON: %v", sdkErr.Message, err)
+			}
+			if got.Code != "invalid" || got.Reason != reason || got.Params[param] != value || !strings.Contains(got.Detail, value) {
+				t.Errorf("got %+v, want reason %s with %s=%s", got, reason, param, value)
+			}
+		})
+	}
+}

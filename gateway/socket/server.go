@@ -19,32 +19,32 @@ import (
 	"kith/gateway/session"
 )
 
-// Server listens for clients and connects them with their sessions.
+// Server accepts client connections and runs their sessions on gnet event loops.
 type Server struct {
 	gnet.BuiltinEventEngine
 	cfg     Config
 	metrics *metrics
-	open    atomic.Int64 // connections
+	open    atomic.Int64 // number of open connections
 
 	addresses            *ratelimit.Addresses
-	unauthenticated      atomic.Int64 // unauthenticated connections
-	unauthenticatedBytes atomic.Int64 // memory for their incomplete messages
+	unauthenticated      atomic.Int64 // number of unauthenticated connections
+	unauthenticatedBytes atomic.Int64 // bytes buffered for unauthenticated connections
 
 	started  chan struct{} // closed once the server listens
 	starting sync.Once
-	stopping atomic.Bool // Run must end
-	draining atomic.Bool // no new connections
+	stopping atomic.Bool // set by Stop
+	draining atomic.Bool // set by Drain; new connections are rejected
 
 	protocols      map[netip.AddrPort]Protocols // by listener; does not change after the first connection
 	handshakeSlots chan struct{}                // see handshake.cpuSlots
 	httpListener   *httpListener
 
 	loops   atomic.Pointer[[]*loop] // copied on write
-	drainBy atomic.Int64            // when the last connection is disconnected, in Unix milliseconds
+	drainBy atomic.Int64            // deadline for draining, in Unix milliseconds
 
 	mu           sync.Mutex // guards the fields below, and writes to loops
 	engine       gnet.Engine
-	addrs        []net.Addr // of cfg.Listen
+	addrs        []net.Addr // bound addresses, in the order of cfg.Listen
 	reservations []portReservation
 }
 
@@ -57,7 +57,7 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
 		started: make(chan struct{}), protocols: map[netip.AddrPort]Protocols{},
-		// Half of the CPU time is left for connected clients.
+		// Leave half of the cores for connected clients.
 		handshakeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 	s.httpListener = newHTTPListener(s)
@@ -66,9 +66,9 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Run serves until Stop or Drain. It returns an error if it cannot listen. It also
-// returns an error if the engine stops unexpectedly: gnet does that, without an error of
-// its own, when it runs out of file descriptors. After an error the process must end.
+// Run serves connections until Stop or Drain is called. It returns an error if it cannot listen or if the
+// engine stops unexpectedly, as gnet does when it runs out of file descriptors. The process must exit
+// after an error.
 func (s *Server) Run() error {
 	addrs, err := s.reserve()
 	if err == nil {
@@ -106,16 +106,16 @@ func (s *Server) runEngine(addrs []string, options ...gnet.Option) error {
 	err := gnet.Rotate(s, keys, options...)
 	for _, key := range keys {
 		//lint:ignore SA1019 Engine.Stop does not remove the entry.
-		_ = gnet.Stop(context.Background(), key) // It reports that the engine has stopped already.
+		_ = gnet.Stop(context.Background(), key) // The error only reports that the engine has already stopped.
 	}
 	return err
 }
 
-// Started is closed once the server listens.
+// Started returns a channel that is closed once the server is listening.
 func (s *Server) Started() <-chan struct{} { return s.started }
 
-// Addr returns the first address with the given protocol, with the port that the system
-// chose; nil: there is none. It waits for Started.
+// Addr returns the bound address of the first listener that accepts any of protocols, or nil. It blocks
+// until the server has started.
 func (s *Server) Addr(protocols Protocols) net.Addr {
 	<-s.started
 	s.mu.Lock()
@@ -128,36 +128,37 @@ func (s *Server) Addr(protocols Protocols) net.Addr {
 	return nil
 }
 
-// HTTP returns a listener for an http.Server. It accepts the HTTP connections.
+// HTTP returns the listener from which an HTTP server accepts the handed-off HTTP connections.
 func (s *Server) HTTP() net.Listener { return s.httpListener }
 
 // Connections returns the number of open connections.
 func (s *Server) Connections() int { return int(s.open.Load()) }
 
-// Stop ends Run at once. Clients notice that their connection is closed and reconnect.
+// Stop closes all connections without draining, and makes Run return.
 func (s *Server) Stop() {
 	s.stopping.Store(true)
-	_ = s.httpListener.Close() // It always returns nil.
+	_ = s.httpListener.Close() // Always returns nil.
 	select {
 	case <-s.started:
 	default:
-		return // The first tick will see stopping.
+		return // The first OnTick stops the engine.
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// With a live context, gnet would poll every half second. There is no need to wait
-	// here: Run returns when everything has ended.
+	// Pass a canceled context, or gnet would block and poll every 500 ms. Callers can wait for Run to
+	// return instead.
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_ = s.engine.Stop(ctx) // It returns the error of ctx, which is canceled.
+	_ = s.engine.Stop(ctx) // Returns context.Canceled.
 }
 
-// DrainDuration is how long Drain takes to disconnect everybody. 10 s: 10,000 clients then
-// reconnect at a rate of 1,000 per second, and not all at the same moment.
+// DrainDuration is the period over which Drain spreads disconnects to avoid a reconnect storm. With 10,000
+// clients, 1,000 reconnect per second.
 const DrainDuration = 10 * time.Second
 
-// Drain accepts no new connections and tells all clients to reconnect elsewhere, a few at
-// a time at random intervals. It ends Run when all have disconnected or ctx is done.
+// Drain shuts the server down gracefully. It rejects new connections and gradually asks all clients to
+// reconnect. It stops the server when all have disconnected, or returns an error and stops it when ctx is
+// done.
 func (s *Server) Drain(ctx context.Context) error {
 	by := s.cfg.Now().Add(DrainDuration)
 	if deadline, ok := ctx.Deadline(); ok && deadline.Add(-closeGrace).Before(by) {
@@ -179,12 +180,13 @@ func (s *Server) Drain(ctx context.Context) error {
 	return nil
 }
 
-// A second has so many ticks that each checks the deadlines of connsPerTick connections, within two bounds. A tick wakes
-// threads: with 40 a second, an idle server took 7 % of a core of a virtual machine.
+// The tick rate scales with the number of connections, from minTicks to maxTicks per second. Ticks wake
+// threads: at a fixed 40 per second, an idle server used 7% of a VM core.
 const (
-	// connsPerTick keeps a tick short, and the pings that it sends few.
+	// connsPerTick is the target number of connections checked per tick. It keeps ticks short and spreads
+	// out pings.
 	connsPerTick = 250
-	// minTicks lets the hub's rounds be a quarter of a second late at most.
+	// minTicks ensures that the hub's periodic work is at most 250 ms late.
 	minTicks = 4
 	maxTicks = 40
 
@@ -192,15 +194,15 @@ const (
 	fastTick = time.Second / maxTicks
 )
 
-// OnTick runs on its own goroutine. So it only wakes the loops that have connections, and does
-// the hub's periodic work. The first tick comes when the engine is complete; in OnBoot it is
-// not complete yet.
+// OnTick implements gnet.EventHandler. It runs outside the event loops, so it only wakes them and runs the
+// hub's periodic work. The first tick marks the server as started, because the engine is not fully
+// initialized in OnBoot.
 func (s *Server) OnTick() (time.Duration, gnet.Action) {
 	s.starting.Do(s.start)
 	if s.stopping.Load() {
 		return fastTick, gnet.Shutdown
 	}
-	if !s.draining.Load() { // Otherwise Drain does it.
+	if !s.draining.Load() { // Drain ticks the loops itself.
 		s.tickLoops()
 	}
 	if s.tickHub() {
@@ -227,7 +229,7 @@ func (s *Server) tickHub() (more bool) {
 	return s.cfg.Hub.Tick(s.cfg.Now())
 }
 
-// recoverPanic is deferred. It recovers from a panic that belongs to no connection.
+// recoverPanic logs a panic that is not tied to a connection. It must be deferred.
 func (s *Server) recoverPanic() {
 	if r := recover(); r != nil {
 		s.logPanic(r)
@@ -241,7 +243,7 @@ func (s *Server) logPanic(r any) {
 	s.metrics.panics.Inc()
 }
 
-// OnBoot stores the engine, but must not use it yet.
+// OnBoot implements gnet.EventHandler. It only stores the engine, which is not ready for use yet.
 func (s *Server) OnBoot(e gnet.Engine) gnet.Action {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,7 +268,7 @@ func (s *Server) Flush() {
 	}
 }
 
-// loopOf returns the loop of a connection. It creates the loop for its first connection.
+// loopOf returns the loop that wraps a gnet event loop, creating it on first use.
 func (s *Server) loopOf(of gnet.EventLoop) *loop {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -282,7 +284,7 @@ func (s *Server) loopOf(of gnet.EventLoop) *loop {
 	return l
 }
 
-// OnOpen accepts a connection if there is room for it.
+// OnOpen implements gnet.EventHandler. It registers a new connection, or closes it if a limit is reached.
 func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -321,11 +323,11 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 	return nil, gnet.None
 }
 
-// OnClose removes a connection.
+// OnClose implements gnet.EventHandler. It unregisters a connection and closes its session.
 func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 	c, ok := g.Context().(*conn)
 	if !ok {
-		return gnet.None // OnOpen did not accept it.
+		return gnet.None // OnOpen rejected this connection.
 	}
 	defer s.recoverPanic()
 	if h, ok := c.pendingHandshake(); ok {
@@ -343,7 +345,7 @@ func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 	return gnet.None
 }
 
-// OnTraffic handles received data.
+// OnTraffic implements gnet.EventHandler. It handles incoming data.
 func (s *Server) OnTraffic(g gnet.Conn) gnet.Action {
 	c, ok := g.Context().(*conn)
 	if !ok {

@@ -14,17 +14,15 @@ type tlsState struct {
 	partial []byte // decrypted bytes of an incomplete message
 }
 
-// maxUnread bounds the data that a client may leave unread while it keeps sending. TLS
-// answers some messages by itself, which the session cannot limit. 4 MiB: the session's
-// own limits are far lower.
+// maxUnread limits a TLS connection's outbound buffer. crypto/tls replies to some messages on its own,
+// bypassing the session's much smaller send queue limit.
 const maxUnread = 4 << 20
 
-// maxPlaintextBytes bounds the buffer for decrypted data that a loop keeps: two messages of
-// the maximum size, and a TLS record.
+// maxPlaintextBytes is the largest decryption buffer that a loop keeps for reuse.
 const maxPlaintextBytes = 2*wire.MaxMessageBytes + tlsloop.RecordBytes
 
-// decrypt handles data received over TLS. It returns false if the connection is over or
-// was passed to the HTTP server.
+// decrypt handles data received over TLS. It returns false if the connection should be closed or was
+// handed off to the HTTP server.
 func (c *conn) decrypt() bool {
 	l, had := c.loop, len(c.tls.partial)
 	b := append(l.plaintext[:0], c.tls.partial...)
@@ -35,7 +33,7 @@ func (c *conn) decrypt() bool {
 			break
 		}
 		if err != nil {
-			if !errors.Is(err, io.EOF) { // There was no TLS close message.
+			if !errors.Is(err, io.EOF) { // io.EOF indicates a clean TLS shutdown.
 				l.server.metrics.badRecords.Inc()
 			}
 			return false

@@ -8,16 +8,14 @@ import (
 	"kith/gateway/wire"
 )
 
-// A connection is unauthenticated until it has sent a valid token. Unauthenticated
-// connections are capped by address, by number and by the memory for their incomplete
-// messages, so that they cannot keep out authenticated clients. When a cap is reached, a
-// new connection replaces an older unauthenticated one, so that silent connections cannot
-// keep out new clients either. Loopback has no cap by address, because all clients of a
-// proxy on this machine have that address.
+// A connection is unauthenticated until it sends a valid token. Such connections are limited per IP
+// address, in total, and by buffered bytes, so that they cannot crowd out authenticated clients. At a
+// connection limit, a new connection evicts an older unauthenticated one, so silent connections cannot
+// lock out new clients either. Loopback has no per-address limit, because all clients of a local proxy
+// share that address.
 
-// maxBytesUnderPressure bounds the first message of an unauthenticated connection while
-// MaxUnauthenticatedBytes is exceeded. 4 KiB: enough for a token and the channels of an
-// ordinary user.
+// maxBytesUnderPressure limits a connection's first message while MaxUnauthenticatedBytes is exceeded. It
+// fits a token and a typical user's channels.
 const maxBytesUnderPressure = 4 << 10
 
 // addressOf returns the address or network to which MaxPerAddress applies. The zero
@@ -29,16 +27,16 @@ func addressOf(ip netip.Addr) netip.Prefix {
 	return ratelimit.AddressOf(ip)
 }
 
-// refusalFor counts a new connection, or returns why there is no room for it. To make
-// room, it closes an unauthenticated connection of the same loop at once. The kernel
-// distributes connections evenly among the loops, so each has its share of them.
+// refusalFor reserves a slot for a new connection and returns "", or returns the reason for rejecting it.
+// It may evict an unauthenticated connection to make room. Evicting only from this loop is sufficient,
+// because the kernel balances connections across loops.
 func (l *loop) refusalFor(address netip.Prefix) (reason string) {
 	s := l.server
 	if s.draining.Load() {
 		return "draining"
 	}
 	if s.unauthenticated.Load() >= int64(s.cfg.MaxUnauthenticated) {
-		l.evict(l.unauthenticated.Next()) // If this loop has none, the cap is exceeded by one.
+		l.evict(l.unauthenticated.Next()) // If this loop has nothing to evict, the limit is exceeded by one.
 	}
 	if s.open.Load() >= int64(s.cfg.MaxConnections) && !l.evict(l.unauthenticated.Next()) {
 		return "all"
@@ -46,15 +44,15 @@ func (l *loop) refusalFor(address netip.Prefix) (reason string) {
 	if !l.acquireSlot(address) {
 		return "address"
 	}
-	// Several loops may take the last place at the same time. The cap is then exceeded by
-	// at most the number of loops, and FileReserve is large enough for that.
+	// Loops can race for the last slot, exceeding the limit by at most one connection each. FileReserve
+	// covers the excess.
 	s.open.Add(1)
 	s.unauthenticated.Add(1)
 	return ""
 }
 
-// acquireSlot counts a connection of an address, if there is room or an unauthenticated
-// connection of the address can be closed.
+// acquireSlot reserves a connection slot for an address, evicting one of its unauthenticated connections
+// if necessary.
 func (l *loop) acquireSlot(address netip.Prefix) bool {
 	addresses := l.server.addresses
 	return addresses.Take(address) || l.evict(l.unauthenticated.NextOf(address)) && addresses.Take(address)
@@ -76,7 +74,7 @@ func (l *loop) evict(m *ratelimit.Entry[*conn]) bool {
 func (c *conn) setClient(client netip.Addr) bool {
 	s := c.loop.server
 	if s.cfg.Proxies.Trust(client) {
-		return true // The client is another trusted proxy, which may forward for others.
+		return true // In a proxy chain, the real client's address is still to come.
 	}
 	c.proxied = false
 	address := s.cfg.addressOf(client)
@@ -103,8 +101,8 @@ func (c *conn) trackBuffered(left int) {
 	}
 }
 
-// leaveUnauthenticated removes a connection from the unauthenticated ones, because it has
-// authenticated or is closed.
+// leaveUnauthenticated stops counting c against the limits for unauthenticated connections. It is called
+// when c authenticates or closes.
 func (c *conn) leaveUnauthenticated() {
 	if c.unauthenticated == nil {
 		return
@@ -122,8 +120,8 @@ func (s *Server) overMemoryBudget() bool {
 	return s.unauthenticatedBytes.Load() > int64(s.cfg.MaxUnauthenticatedBytes)
 }
 
-// maxMessage returns the maximum size of a message, and that of a larger message which is
-// skipped. For unauthenticated connections both are the same: no message is skipped.
+// maxMessage returns the size of the largest message to process (limit) and the largest to skip without
+// disconnecting (most). Messages from unauthenticated connections are never skipped.
 func (c *conn) maxMessage() (limit, most int) {
 	s := c.loop.server
 	switch {
@@ -135,8 +133,8 @@ func (c *conn) maxMessage() (limit, most int) {
 	return wire.MaxMessageBytes, wire.MaxMessageBytes
 }
 
-// failProtocol ends the session of a client that broke the protocol. limit is the maximum
-// size that its message had.
+// failProtocol closes the session after a decoding error. If a message was too large only for the reduced
+// limit under memory pressure, the client is told to retry.
 func (c *conn) failProtocol(err error, limit int) {
 	if limit < wire.MaxMessageBytes && session.IsTooLarge(err) {
 		c.session.Disconnect(session.Overloaded)

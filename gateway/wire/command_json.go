@@ -6,11 +6,10 @@ import (
 	"github.com/centrifugal/protocol"
 )
 
-// maxCommandDepth is the maximum depth of a payload and of the objects that contain it.
+// maxCommandDepth limits nesting in a JSON command: MaxDepth for the payload, plus the enclosing objects.
 const maxCommandDepth = MaxDepth + 4
 
-// parseJSONCommand reads a command in JSON. It skips unknown members, because newer SDKs
-// may send them.
+// parseJSONCommand parses a JSON command. It ignores unknown fields for compatibility with newer SDKs.
 func parseJSONCommand(line []byte) (*protocol.Command, error) {
 	s := scanner{b: line, max: maxCommandDepth, loneSurrogates: true}
 	c := new(protocol.Command)

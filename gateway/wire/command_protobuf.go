@@ -59,8 +59,8 @@ type fieldReader struct {
 
 	number protowire.Number
 	kind   protowire.Type
-	value  []byte // of a length-delimited field
-	n      uint64 // of a varint field
+	value  []byte // set for length-delimited fields
+	n      uint64 // set for varint fields
 }
 
 // next moves to the next field.
@@ -84,7 +84,7 @@ func (f *fieldReader) next() bool {
 	case protowire.Fixed64Type:
 		_, size = protowire.ConsumeFixed64(f.b)
 	default:
-		size = -1 // This is a group. No message of the protocol has groups.
+		size = -1 // The protocol does not use groups.
 	}
 	if size < 0 {
 		return f.fail()
@@ -118,14 +118,14 @@ func (f *fieldReader) text() string {
 	return strings.ToValidUTF8(string(f.value), "\uFFFD")
 }
 
-// message returns the fields of a nested message.
+// message returns a reader for the nested message in the current field.
 func (f *fieldReader) message() *fieldReader {
 	f.is(protowire.BytesType)
 	return &fieldReader{b: f.value, bad: f.bad}
 }
 
-// parseProtobufCommand reads a command in protobuf. It skips unknown fields, because newer
-// SDKs may send them.
+// parseProtobufCommand parses a protobuf command. It ignores unknown fields for compatibility with newer
+// SDKs.
 func parseProtobufCommand(b []byte, r *commandBuffer) (*protocol.Command, error) {
 	c := &r.command
 	*c = protocol.Command{}
@@ -161,7 +161,7 @@ func parseProtobufCommand(b []byte, r *commandBuffer) (*protocol.Command, error)
 		}
 	}
 	if *f.bad {
-		return nil, malformed("a command is not the protobuf message Command")
+		return nil, malformed("the command is not a valid Centrifuge protobuf Command")
 	}
 	return c, nil
 }

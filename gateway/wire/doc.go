@@ -1,23 +1,20 @@
-// Package wire encodes and decodes the data that clients and the server send each other. It
-// does not read sockets, start goroutines, read the clock or depend on sessions.
+// Package wire encodes and decodes the client protocol. It does no I/O, starts no goroutines, and depends
+// on neither the clock nor sessions.
 //
-// There are three layers, which can be used separately:
+// It has three independent layers:
+//   - Framing: server-side WebSocket (RFC 6455) with [ParseUpgrade], [Decoder] and [AppendFrame], or
+//     length-prefixed frames for raw TCP with [NextDelimited].
+//   - The Centrifuge client protocol, version 2, in JSON or protobuf. A [Protocol] decodes commands and
+//     encodes replies and pushes.
+//   - Payloads: the kith.v1 messages inside commands and publications, in JSON or protobuf. See
+//     [AppendJSON], [UnmarshalJSON] and [AppendEvent].
 //
-//   - WebSocket (RFC 6455), server side: ParseUpgrade, Decoder, AppendFrame. Raw TCP
-//     uses length-prefixed frames instead: NextDelimited.
-//   - Centrifuge's client protocol, version 2, as JSON or protobuf: Protocol
-//     decodes commands and appends replies and pushes.
-//   - Payloads: the messages of kith.v1 that commands and publications carry, as
-//     JSON or protobuf. AppendJSON, UnmarshalJSON and AppendEvent.
+// A [Dialect] is the Protocol and [Payload] that a session uses. A [Frame] encodes an event once per
+// dialect for fan-out to many sessions.
 //
-// A Dialect is the pair (Protocol, Payload) that one session uses. A Frame is an event
-// that is sent to many sessions; it is encoded once for each dialect.
+// Append functions append to the caller's buffer. On the hot path, they allocate only to grow that buffer.
+// Decoding functions do not retain their input, except that a [Message] and an RPC's data may alias it.
 //
-// Functions named Append… append to the caller's buffer. The functions that every message
-// needs allocate nothing unless that buffer has to grow. Functions that read bytes do not
-// keep them. Only a Message and the data of an RPC may alias the bytes that were passed to the Decoder.
-//
-// Everything that a client sends has a limit. There are three types of error, each with a
-// sentence that describes the problem: *UpgradeError (the WebSocket is refused), *Error
-// (the connection must be closed) and *entity.Error (only this request fails).
+// All client input is subject to limits. An *UpgradeError rejects the WebSocket handshake, an *Error
+// requires closing the connection, and an *entity.Error fails only one request.
 package wire

@@ -2,25 +2,24 @@ package wire
 
 import "fmt"
 
-// WebSocket close codes of RFC 6455 that the server sends when a client violates the
-// WebSocket protocol. Sessions are closed with Centrifuge's codes, 3000 and above.
+// WebSocket close codes from RFC 6455 §7.4.1. Session-level disconnects use codes of 3000 and above
+// instead.
 const (
 	CloseNormal      = 1000
 	CloseGoingAway   = 1001
-	CloseProtocol    = 1002 // a frame breaks RFC 6455
+	CloseProtocol    = 1002 // a frame violates RFC 6455
 	CloseUnsupported = 1003 // a binary message where text is expected, or the reverse
 	CloseInvalidUTF8 = 1007 // text is not UTF-8
 )
 
-// An Error is the reason why a connection must be closed.
+// An Error is a protocol violation that requires closing the connection.
 type Error struct {
-	// Code is the close code. It is 0 if the session has to choose a disconnect code:
-	// RFC 6455 has 1009 for messages that are too large, but Centrifuge's SDKs never
-	// reconnect after it.
+	// Code is the close code, or 0 if the session must choose one. Oversized messages use 0 instead of RFC
+	// 6455's 1009, after which Centrifuge SDKs never reconnect.
 	Code uint16
-	// TooLarge means that a limit on a size or number was exceeded.
+	// TooLarge is true if a size or count limit was exceeded.
 	TooLarge bool
-	Msg      string // a sentence
+	Msg      string // sent to the client as the close reason
 }
 
 func (e *Error) Error() string { return e.Msg }

@@ -59,7 +59,7 @@ type Frame struct {
 // cachedFrame is an encoded WebSocket frame. Its buffer is reused for the next event.
 type cachedFrame struct {
 	b    []byte
-	head int // the size of its header
+	head int // size of the WebSocket header in b
 }
 
 // cachedPayload is the event in one payload encoding. Its buffer is reused for the next
@@ -76,8 +76,8 @@ const (
 	maxRecycledBytes = 64 << 10
 )
 
-// Reset prepares the frame for another event. The channel of a signal may be empty. Bytes
-// that For returned earlier must not be used any more.
+// Reset prepares the frame for a new event, and invalidates the slices returned by For. channel may be
+// empty for a signal.
 func (f *Frame) Reset(channel string, e *entity.Event) {
 	f.channel, f.event, f.failed = channel, e, false
 	for i := range f.data {
@@ -95,8 +95,8 @@ func recycle(b []byte) []byte {
 	return b[:0]
 }
 
-// For returns the frame in a dialect. All sessions share the bytes, which are valid
-// until the next Reset.
+// For returns the frame encoded in dialect d. The result is shared by all sessions, and is valid until the
+// next Reset.
 func (f *Frame) For(d Dialect) []byte {
 	at := &f.framed[int(d.Payload)]
 	if d.Protocol != JSON {
@@ -125,7 +125,7 @@ func (f *Frame) payload(p Payload) []byte {
 	if !e.done {
 		channel := ""
 		if f.event.Seq == 0 {
-			channel = f.channel // The push of a signal has no channel name, so the event needs it.
+			channel = f.channel // Message pushes have no channel field, so signals carry it in the event.
 		}
 		var ok bool
 		e.b, ok = AppendEvent(e.b, p, f.event, channel)

@@ -36,7 +36,7 @@ func AppendJSON(dst []byte, m proto.Message) ([]byte, error) {
 
 var (
 	errTextNotUTF8 = errors.New("a string is not valid UTF-8")
-	errTooDeep     = errors.New("messages are nested too deep")
+	errTooDeep     = errors.New("messages are nested too deeply")
 )
 
 func (mi *messageInfo) append(dst []byte, m protoreflect.Message, depth int) ([]byte, error) {
@@ -125,9 +125,8 @@ func (f *fieldInfo) appendEnum(dst []byte, n protoreflect.EnumNumber) []byte {
 	return append(dst, '"')
 }
 
-// appendFloat appends the shortest number that reads back as the same value, in the
-// notation of ECMAScript. NaN and infinities are strings, as in protojson: JSON cannot
-// express them as numbers.
+// appendFloat appends the shortest representation of f that round-trips, in ECMAScript notation. As in
+// protojson, NaN and infinities are written as strings.
 func appendFloat(dst []byte, f float64, bits int) []byte {
 	switch {
 	case math.IsNaN(f):
@@ -190,10 +189,10 @@ func appendEventJSON(dst []byte, name string, e envelope, body proto.Message, de
 	r := body.ProtoReflect()
 	mi, err := messageInfoOf(r.Descriptor())
 	if err != nil {
-		return dst, fmt.Errorf("the body of a %s: %w", name, err)
+		return dst, fmt.Errorf("encode %s body: %w", name, err)
 	}
 	if dst, err = mi.append(dst, r, depth+1); err != nil {
-		return dst, fmt.Errorf("the body of a %s: %w", name, err)
+		return dst, fmt.Errorf("encode %s body: %w", name, err)
 	}
 	return append(dst, '}'), nil
 }
@@ -234,8 +233,7 @@ func appendString(dst []byte, s string) ([]byte, bool) {
 			valid = false
 			fallthrough
 		case r == '\u2028', r == '\u2029':
-			// JSON allows these two characters, but JavaScript before ES2019 treats them as
-			// line ends.
+			// JSON allows U+2028 and U+2029, but JavaScript before ES2019 treats them as line terminators.
 			dst = append(dst, s[from:i]...)
 			dst = append(dst, '\\', 'u', hexDigits[r>>12&0xf], hexDigits[r>>8&0xf], hexDigits[r>>4&0xf], hexDigits[r&0xf])
 			from = i + size

@@ -19,29 +19,27 @@ import (
 )
 
 const (
-	// MaxMessageBytes bounds a message on a socket and the body of an HTTP request. 64 KiB
-	// is enough, because the longest text has 24 KiB.
+	// MaxMessageBytes limits the size of a socket message or an HTTP request body. It leaves ample room
+	// for the longest message text, which is 24 KiB.
 	MaxMessageBytes = 64 << 10
-	// MaxPayloadBytes bounds a payload that is to be decoded. Clients send smaller
-	// payloads, but the Go client also decodes replies, which have up to 256 KiB per page.
+	// MaxPayloadBytes limits the size of a payload to decode. It exceeds MaxMessageBytes because the Go
+	// client also decodes replies of up to 256 KiB.
 	MaxPayloadBytes = 1 << 20
 )
 
-// UnmarshalJSON reads a message of kith.v1 from JSON as protojson does: fields by proto
-// name or in lowerCamelCase, 64-bit integers as numbers or strings, enums by name or
-// number, bytes in any base64, null for an absent field. A field that the message does
-// not have is an error. Unlike protojson it accepts no exponent in whole numbers, and
-// at most MaxDepth levels.
+// UnmarshalJSON parses a kith.v1 message from JSON. Like protojson, it accepts proto or lowerCamelCase
+// field names, 64-bit integers as numbers or strings, enums by name or number, standard or URL-safe
+// base64, and null for an absent field. It rejects unknown fields. Unlike protojson, it also rejects
+// exponents in integers and nesting beyond MaxDepth.
 //
-// The error is an *entity.Error with a sentence that may be shown to the client.
+// For invalid input, it returns an *entity.Error that is safe to send to the client.
 func UnmarshalJSON(b []byte, m proto.Message) error {
 	room := math.MaxInt
 	return unmarshalJSON(b, m, &room)
 }
 
-// unmarshalJSON is UnmarshalJSON with a memory budget: room is the number of bytes that the
-// message may take in memory in addition to its text. The bytes that it takes are
-// subtracted from room. If room is negative afterwards, the budget was too small.
+// unmarshalJSON is UnmarshalJSON with a memory budget. It subtracts the decoded message's overhead in
+// bytes from *room, and fails if *room becomes negative.
 func unmarshalJSON(b []byte, m proto.Message, room *int) error {
 	if err := checkSize(b); err != nil {
 		return err
@@ -50,9 +48,8 @@ func unmarshalJSON(b []byte, m proto.Message, room *int) error {
 	if err != nil {
 		return err
 	}
-	// The JSON is first converted to protobuf, which generated code then reads, because
-	// setting a field through protoreflect costs one or two allocations. This reduces 16
-	// allocations to 7 in BenchmarkUnmarshalJSON.
+	// Transcode to protobuf and decode that with generated code, because setting fields through
+	// protoreflect allocates. This cuts BenchmarkUnmarshalJSON from 16 allocations to 7.
 	p := parser{scanner: scanner{b: b, max: MaxDepth}, out: make([]byte, 0, len(b)), budget: *room}
 	if p.peek() == 0 {
 		return errRequestNotJSONObject
@@ -75,8 +72,8 @@ func checkSize(b []byte) error {
 	return nil
 }
 
-// unmarshal reads a message from trusted protobuf, which this package has made or which was
-// stored.
+// unmarshal decodes protobuf without validating it. b must come from storage, or have been produced or
+// checked by this package.
 func unmarshal(b []byte, m proto.Message) error {
 	if vt, ok := m.(interface{ UnmarshalVT([]byte) error }); ok {
 		proto.Reset(m)
@@ -101,9 +98,8 @@ func wrongTypeError(m proto.Message) error {
 	return errMalformedProtobuf.With(m.ProtoReflect().Descriptor().Name())
 }
 
-// unmarshalChecked is UnmarshalProto with a memory budget, like unmarshalJSON. The library
-// has no such budget. So unmarshalChecked refuses messages that only the library can read,
-// which have groups or tags that are longer than necessary.
+// unmarshalChecked is UnmarshalProto with a memory budget, like unmarshalJSON. The protobuf library cannot
+// enforce a budget, so there is no fallback to it: messages with groups or non-minimal tags are rejected.
 func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 	if err := checkSize(b); err != nil {
 		return err
@@ -113,7 +109,7 @@ func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 	switch *room = found.budget; {
 	case *room < 0, found.unknown > maxUnknown:
 		return errRequestTooComplex
-	case sound && found.stray: // Features store parts of requests, and would keep it past all their limits.
+	case sound && found.stray: // Features could store unknown fields, bypassing their size limits.
 		return errUnknownProtobufField
 	case !sound || unmarshal(b, m) != nil:
 		return wrongTypeError(m)
@@ -125,8 +121,8 @@ func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 type parser struct {
 	scanner
 	out     []byte
-	budget  int                  // bytes that values may still take in memory in addition to their text
-	path    [MaxDepth]*fieldInfo // to the field that is being read
+	budget  int                  // remaining memory overhead allowed, in bytes
+	path    [MaxDepth]*fieldInfo // path to the current field, for error messages
 	pathLen int                  // length of path
 }
 
@@ -137,8 +133,8 @@ func (p *parser) fieldError(format string, args ...any) {
 	}
 }
 
-// fieldPath returns the path of a field of the message that is being read. Without a name
-// it returns the path of the field that is being read.
+// fieldPath returns the dotted path of the named field in the current message. If name is empty, it
+// returns the path of the current field.
 func (p *parser) fieldPath(name string) string {
 	if p.pathLen == 0 && name == "" {
 		return "the request"
@@ -194,7 +190,7 @@ func (pl *messageInfo) fieldNames() string {
 	return cmp.Or(strings.Join(names, ", "), "(none)")
 }
 
-// maxNameShown bounds how much of an unknown field name an error quotes.
+// maxNameShown limits the length of an unknown field's name in an error message.
 const maxNameShown = 64
 
 // field reads a key and finds its field. It returns nil if the value is null or if
@@ -210,7 +206,7 @@ func (p *parser) field(pl *messageInfo, seen *uint64) *fieldInfo {
 		return nil
 	}
 	if *seen&f.bit != 0 {
-		p.err = entity.ErrFieldInvalid.With(p.fieldPath(f.name), "occurs twice")
+		p.err = entity.ErrFieldInvalid.With(p.fieldPath(f.name), "must not appear more than once")
 		return nil
 	}
 	*seen |= f.bit
@@ -220,9 +216,9 @@ func (p *parser) field(pl *messageInfo, seen *uint64) *fieldInfo {
 	return f
 }
 
-// value reads the value of a field.
+// value parses a singular or repeated field's value.
 func (p *parser) value(f *fieldInfo) {
-	p.path[p.pathLen] = f // path is long enough, because it has one entry for each open object.
+	p.path[p.pathLen] = f // In range because nesting is limited to MaxDepth.
 	p.pathLen++
 	switch {
 	case !f.list:
@@ -321,10 +317,10 @@ func (p *parser) digits(what string) []byte {
 	return text
 }
 
-// integerDigits reads the digits of a whole number. 5.0 is accepted, because some languages
-// have only floats; exponents are not.
+// integerDigits reads an integer's text. It accepts a zero fraction, as in 5.0, because some languages
+// have only floats.
 func (p *parser) integerDigits() []byte {
-	text := p.digits("a whole number")
+	text := p.digits("an integer")
 	if dot := bytes.IndexByte(text, '.'); dot > 0 && len(bytes.Trim(text[dot+1:], "0")) == 0 {
 		text = text[:dot]
 	}
@@ -338,7 +334,7 @@ func (p *parser) uint(bits int) uint64 {
 	}
 	n, err := strconv.ParseUint(string(text), 10, bits)
 	if err != nil {
-		p.fieldError("must be a whole number from 0 to %d", uint64(math.MaxUint64)>>(64-bits))
+		p.fieldError("must be an integer from 0 to %d", uint64(math.MaxUint64)>>(64-bits))
 	}
 	return n
 }
@@ -346,7 +342,7 @@ func (p *parser) uint(bits int) uint64 {
 func (p *parser) int(bits int) int64 {
 	n, err := strconv.ParseInt(string(p.integerDigits()), 10, bits)
 	if err != nil {
-		p.fieldError("must be a whole number of %d bits", bits)
+		p.fieldError("must be a %d-bit integer", bits)
 	}
 	return n
 }
@@ -367,13 +363,13 @@ func (p *parser) float(bits int) float64 {
 	}
 	f, err := strconv.ParseFloat(string(p.digits("a number")), bits)
 	if err != nil {
-		p.fieldError("must be a number of %d bits", bits)
+		p.fieldError("must be a %d-bit floating-point number", bits)
 	}
 	return f
 }
 
 func (p *parser) enum(f *fieldInfo) protoreflect.EnumNumber {
-	if !p.expectStart(numeric+`"`, "the name of a value") {
+	if !p.expectStart(numeric+`"`, "the name of an enum value") {
 		return 0
 	}
 	if p.peek() != '"' {
@@ -395,7 +391,7 @@ func (p *parser) enum(f *fieldInfo) protoreflect.EnumNumber {
 // base64 reads bytes in the standard or in the URL-safe alphabet, with or without
 // padding.
 func (p *parser) base64() []byte {
-	if !p.expectStart(`"`, "bytes in base64") {
+	if !p.expectStart(`"`, "a base64 string") {
 		return nil
 	}
 	text := p.str()
@@ -408,7 +404,7 @@ func (p *parser) base64() []byte {
 	}
 	out, err := enc.AppendDecode(make([]byte, 0, enc.DecodedLen(len(text))), text)
 	if err != nil {
-		p.fieldError("must be bytes in base64")
+		p.fieldError("must be a base64 string")
 	}
 	return out
 }
@@ -457,7 +453,7 @@ func (p *parser) event(pl *messageInfo) {
 }
 
 func (p *parser) eventType(f *fieldInfo) uint32 {
-	if !p.expectStart(`"`, "the name of a type of event") {
+	if !p.expectStart(`"`, "the name of an event type") {
 		return 0
 	}
 	name := p.str()

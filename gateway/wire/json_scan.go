@@ -8,23 +8,22 @@ import (
 	"unicode/utf8"
 )
 
-// MaxDepth bounds how deep objects, arrays and messages may be nested in what clients
-// send, so that a client cannot make the stack grow. Kith's own messages are nested
-// five deep.
+// MaxDepth limits the nesting of objects, arrays and messages in client input, which bounds stack use.
+// Kith's own messages nest five levels deep.
 const MaxDepth = 32
 
-// A scanner reads strict JSON (RFC 8259) in order. It keeps the first error; every
-// method then returns a zero value, so that callers check for an error only once.
+// A scanner tokenizes strict JSON (RFC 8259). Errors are sticky: after the first, all methods return zero
+// values, so callers need to check only once.
 type scanner struct {
 	b     []byte
 	i     int
 	depth int // number of open objects and arrays
-	max   int // of depth
+	max   int // maximum depth
 	err   error
 
-	// loneSurrogates means that half of a surrogate pair is accepted and replaced with U+FFFD. It
-	// is set for commands, because a client may cut a text in the middle of an emoji. That
-	// must not end the session. At most the request with this text fails.
+	// loneSurrogates makes the scanner replace unpaired surrogates with U+FFFD instead of failing. It is
+	// set for commands, so that a client that truncates text in the middle of an emoji fails one request
+	// at most, rather than losing its session.
 	loneSurrogates bool
 }
 
@@ -68,7 +67,7 @@ func (s *scanner) enter(open byte) bool {
 	}
 	s.depth++
 	s.i++
-	if s.peek() == open+2 { // The codes of ']' and '}' are those of '[' and '{' plus 2.
+	if s.peek() == open+2 { // In ASCII, ']' is '['+2 and '}' is '{'+2.
 		s.i++
 		s.depth--
 		return false
@@ -110,7 +109,7 @@ func (s *scanner) end() bool {
 	return s.err == nil
 }
 
-// literal reads the word if it is next, and reports whether it was.
+// literal consumes word if it is the next token, and reports whether it did.
 func (s *scanner) literal(word string) bool {
 	s.peek()
 	if s.err != nil || !bytes.HasPrefix(s.b[s.i:], []byte(word)) {
@@ -120,10 +119,8 @@ func (s *scanner) literal(word string) bool {
 	return true
 }
 
-// null reads null if it is next, and reports whether it was.
 func (s *scanner) null() bool { return s.literal("null") }
 
-// boolean reads true or false.
 func (s *scanner) boolean() bool {
 	if s.literal("true") {
 		return true
@@ -156,7 +153,7 @@ func (s *scanner) str() []byte {
 			return raw
 		case c == '\\':
 			escaped = true
-			i++ // The character after the backslash does not end the string.
+			i++ // Skip the escaped character, which may be a quote.
 		case c < ' ':
 			s.i = i
 			s.fail("a control character must be escaped")
@@ -170,7 +167,7 @@ func (s *scanner) str() []byte {
 	return nil
 }
 
-// unescape resolves the escapes of a string that begins at start.
+// unescape decodes the escape sequences in raw. start is raw's offset in the input, for error messages.
 func (s *scanner) unescape(raw []byte, start int) []byte {
 	out := make([]byte, 0, len(raw))
 	for i := 0; i < len(raw); {
@@ -183,11 +180,11 @@ func (s *scanner) unescape(raw []byte, start int) []byte {
 		switch {
 		case size == 0:
 			s.i = start + i
-			s.fail("an escape is malformed")
+			s.fail("invalid escape sequence")
 			return nil
 		case r == loneSurrogate && !s.loneSurrogates:
 			s.i = start + i
-			s.fail("a text contains half of a character; it may have been cut in the middle of an emoji")
+			s.fail("a string contains an unpaired surrogate; it may have been truncated in the middle of an emoji")
 			return nil
 		}
 		out = utf8.AppendRune(out, r)
@@ -196,8 +193,7 @@ func (s *scanner) unescape(raw []byte, start int) []byte {
 	return out
 }
 
-// loneSurrogate stands for half of a surrogate pair, which is not a character. utf8.AppendRune
-// writes it as U+FFFD.
+// loneSurrogate represents an unpaired UTF-16 surrogate. utf8.AppendRune encodes it as U+FFFD.
 const loneSurrogate rune = -1
 
 // unescapeRune resolves the escape at the beginning of b. A size of 0 means that the
@@ -302,11 +298,11 @@ func numberSize(b []byte) int {
 	return i
 }
 
-// unsigned reads a whole number that fits into the given number of bits.
+// unsigned reads an unsigned integer that fits in the given number of bits.
 func (s *scanner) unsigned(bits int) uint64 {
 	n, err := strconv.ParseUint(string(s.number()), 10, bits)
 	if err != nil {
-		s.fail("expected a whole number of at most %d bits", bits)
+		s.fail("expected an unsigned %d-bit integer", bits)
 	}
 	return n
 }

@@ -233,32 +233,29 @@ func TestUnmarshalJSON_Valid(t *testing.T) {
 
 func TestUnmarshalJSON_Invalid(t *testing.T) {
 	for in, want := range map[string]string{
-		``:                                 `the request must be a JSON object`,
-		`[]`:                               `the request must be an object`,
-		`null`:                             `the request must be an object`,
-		`{"txt":1}`:                        `there is no field "txt"`,
-		`{"content":{"text":{"txt":"x"}}}`: `there is no field "content.text.txt"`,
-		`{"content":{"text":{"text":5}}}`:  `content.text.text must be a string`,
-		`{"content":5}`:                    `content must be an object`,
-		`{"conversation_id":-1}`:           `conversation_id must be a whole number from 0 to 18446744073709551615`,
-		`{"conversation_id":1.5}`:          `conversation_id must be a whole number from 0 to 18446744073709551615`,
-		`{"conversation_id":"x"}`:          `conversation_id must be a whole number`,
-		`{"conversation_id":true}`:         `conversation_id must be a whole number`,
-		`{"conversation_id":1,"conversationId":2}`:      `conversation_id occurs twice`,
-		`{"content":{"text":{},"link":{}}}`:             `content.text and content.link cannot be used together`,
-		`{"content":{"image":{"width":4294967296}}}`:    `content.image.width must be a whole number from 0 to 4294967295`,
-		`{"content":{"voice":{"waveform":"%"}}}`:        `content.voice.waveform must be bytes in base64`,
+		``:                                `the request must be a JSON object`,
+		`[]`:                              `the request must be an object`,
+		`null`:                            `the request must be an object`,
+		`{"content":{"text":{"text":5}}}`: `content.text.text must be a string`,
+		`{"content":5}`:                   `content must be an object`,
+		`{"conversation_id":-1}`:          `conversation_id must be an integer from 0 to 18446744073709551615`,
+		`{"conversation_id":1.5}`:         `conversation_id must be an integer from 0 to 18446744073709551615`,
+		`{"conversation_id":"x"}`:         `conversation_id must be an integer`,
+		`{"conversation_id":true}`:        `conversation_id must be an integer`,
+		`{"conversation_id":1,"conversationId":2}`:      `conversation_id must not appear more than once`,
+		`{"content":{"text":{},"link":{}}}`:             `content.link cannot be used together with content.text`,
+		`{"content":{"image":{"width":4294967296}}}`:    `content.image.width must be an integer from 0 to 4294967295`,
+		`{"content":{"voice":{"waveform":"%"}}}`:        `content.voice.waveform must be a base64 string`,
 		`{"content":{"location":{"latitude":"north"}}}`: `content.location.latitude must be a number`,
-		`{"content":{"location":{"latitude":1e999}}}`:   `content.location.latitude must be a number of 64 bits`,
+		`{"content":{"location":{"latitude":1e999}}}`:   `content.location.latitude must be a 64-bit floating-point number`,
 		`{"content":{"text":{"entities":{}}}}`:          `content.text.entities must be an array`,
 		`{"content":{"text":{"entities":[null]}}}`:      `content.text.entities must be an object`,
 		`{"request_id":"` + "\n" + `"}`:                 `the JSON is malformed at byte 15: a control character must be escaped`,
 		"{\"request_id\":\"\xff\"}":                     `the JSON is malformed at byte 14: a string is not valid UTF-8`,
-		`{"request_id":"\udc00"}`:                       `the JSON is malformed at byte 15: a text contains half of a character; it may have been cut in the middle of an emoji`,
+		`{"request_id":"\udc00"}`:                       `the JSON is malformed at byte 15: a string contains an unpaired surrogate; it may have been truncated in the middle of an emoji`,
 		`{"request_id":"x"`:                             `the JSON is malformed at byte 17: expected a comma or '}'`,
 		`{"request_id":"x"} x`:                          `the JSON is malformed at byte 19: unexpected data after the value`,
 		`{"content":` + strings.Repeat("[", MaxDepth):   `content must be an object`,
-		`{"` + strings.Repeat("long", 100) + `":1}`:     `there is no field "` + strings.Repeat("long", 16) + `"`,
 	} {
 		err := UnmarshalJSON([]byte(in), new(pb.SendRequest))
 		var refusal *entity.Error
@@ -306,6 +303,30 @@ func TestPayload_EncodingsAgree(t *testing.T) {
 		}
 		if got, err := p.Append([]byte("kept"), &pb.GroupCreated{Name: "\xff"}); err == nil || string(got) != "kept" {
 			t.Errorf("%v: invalid UTF-8 gives %q, %v", p, got, err)
+		}
+	}
+}
+
+func TestUnmarshalJSON_UnknownFieldListsValidFields(t *testing.T) {
+	for _, c := range []struct {
+		in           string
+		into         proto.Message
+		field, valid string
+	}{
+		{`{"txt":1}`, new(pb.Text), "txt", "text, entities"},
+		{`{"content":{"text":{"txt":"x"}}}`, new(pb.SendRequest), "content.text.txt", "text, entities"},
+		{`{"` + strings.Repeat("long", 100) + `":1}`, new(pb.Text), strings.Repeat("long", 16), "text, entities"},
+		{`{"txt":1}`, new(pb.Unreadable), "txt", "(none)"},
+	} {
+		var got *entity.Error
+		if err := UnmarshalJSON([]byte(c.in), c.into); !errors.As(err, &got) {
+			t.Fatalf("%s: error = %v, want an *entity.Error", c.in, err)
+		}
+		if got.Code != entity.Invalid || got.Reason != "unknown_field" || got.Params["field"] != c.field || got.Params["valid_fields"] != c.valid {
+			t.Errorf("%s: got %s %s %v, want unknown field %q with valid fields %q", c.in, got.Code, got.Reason, got.Params, c.field, c.valid)
+		}
+		if !strings.Contains(got.Msg, c.field) || !strings.Contains(got.Msg, c.valid) {
+			t.Errorf("%s: message %q does not name the unknown and the valid fields", c.in, got.Msg)
 		}
 	}
 }

@@ -16,10 +16,10 @@ import (
 // messageInfo is the precomputed metadata for encoding and decoding one message type.
 type messageInfo struct {
 	name       string
-	fields     []*fieldInfo          // in the order of their declaration
-	writeOrder []*fieldInfo          // fields in the order in which they are written; a oneof appears once, as its first member
-	size       int                   // bytes that the empty message takes in memory
-	byName     map[string]*fieldInfo // by proto name and by lowerCamelCase
+	fields     []*fieldInfo          // in declaration order
+	writeOrder []*fieldInfo          // in output order; a oneof is represented by its first member
+	size       int                   // in-memory size of the empty message, in bytes
+	byName     map[string]*fieldInfo // by both proto and lowerCamelCase name
 	event      bool                  // this is pb.Event, whose type and body are written in readable form
 	content    bool                  // this is pb.Content, to which newer clients may add types and fields
 }
@@ -30,23 +30,23 @@ type fieldInfo struct {
 	number        protoreflect.FieldNumber
 	name          string
 	key           string // `"name":`
-	tag           uint64 // before each value in protobuf; lists are written unpacked
+	tag           uint64 // protobuf tag; repeated fields are written unpacked
 	bit           uint64 // identifies this field in the bit sets of its message
-	oneofSiblings uint64 // the other members of its oneof
+	oneofSiblings uint64 // bits of the other fields in the same oneof
 	kind          protoreflect.Kind
 	list          bool
-	text          bool                         // a string, or a list of them
-	memoryCost    int                          // bytes that one value takes in memory in addition to its text
-	message       *messageInfo                 // of a message
-	enum          protoreflect.EnumDescriptor  // of an enum
-	oneof         protoreflect.OneofDescriptor // nil if the field is not a member of one
+	text          bool                         // whether the field's kind is string
+	memoryCost    int                          // memory overhead per value, in bytes
+	message       *messageInfo                 // set for message fields
+	enum          protoreflect.EnumDescriptor  // set for enum fields
+	oneof         protoreflect.OneofDescriptor // nil unless the field is in a oneof
 }
 
-// maxFields bounds the fields of a message, so that a set of them fits into a uint64.
+// maxFields limits the number of fields in a message, so that a field set fits in a uint64.
 const maxFields = 64
 
-// messageInfos is shared by all goroutines. A messageInfo never changes once it is stored.
-var messageInfos sync.Map // protoreflect.MessageDescriptor → *plan
+// messageInfos caches an immutable *messageInfo per protoreflect.MessageDescriptor.
+var messageInfos sync.Map
 
 func messageInfoOf(d protoreflect.MessageDescriptor) (*messageInfo, error) {
 	if p, ok := messageInfos.Load(d); ok {
@@ -102,7 +102,7 @@ func (made infoBuilder) message(d protoreflect.MessageDescriptor) (*messageInfo,
 
 func (made infoBuilder) field(d protoreflect.FieldDescriptor) (*fieldInfo, error) {
 	if d.IsMap() || d.Kind() == protoreflect.GroupKind {
-		return nil, fmt.Errorf("%s is a map or a group, which payloads do not have", d.FullName())
+		return nil, fmt.Errorf("%s is a map or a group, which payloads do not support", d.FullName())
 	}
 	f := &fieldInfo{desc: d, number: d.Number(), name: string(d.Name()), kind: d.Kind(), list: d.IsList(), enum: d.Enum()}
 	f.text = f.kind == protoreflect.StringKind
@@ -121,9 +121,8 @@ func (made infoBuilder) field(d protoreflect.FieldDescriptor) (*fieldInfo, error
 	return f, err
 }
 
-// slotBytes is the memory that one value takes in its message. This is the size of the
-// header of a string or slice, doubled because a growing list may reserve twice the memory
-// that it needs.
+// slotBytes estimates the memory overhead of one value: a slice header, doubled to allow for a list's
+// spare capacity.
 const slotBytes = 2 * 24
 
 // sizeOf returns the size of an empty message in memory.
@@ -166,7 +165,7 @@ func (mi *messageInfo) member(f *fieldInfo, m protoreflect.Message) *fieldInfo {
 	return nil
 }
 
-// bodies finds the types of event bodies by event number and by name.
+// bodies returns a lazily built index of event body types, by event number and by name.
 var bodies = sync.OnceValue(func() (b struct {
 	byNumber map[uint32]protoreflect.MessageType
 	byName   map[string]uint32

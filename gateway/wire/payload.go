@@ -15,7 +15,7 @@ import (
 type Payload uint8
 
 const (
-	// JSONPayload is JSON as AppendJSON writes it.
+	// JSONPayload is the JSON encoding described at AppendJSON.
 	JSONPayload Payload = iota
 	// ProtoPayload is protobuf. It needs the protobuf protocol, because JSON cannot
 	// carry bytes.
@@ -29,7 +29,7 @@ func (p Payload) String() string {
 	return "json"
 }
 
-// Append appends a message. If it fails, dst is unchanged.
+// Append appends the encoding of m to dst. On error, dst is unchanged.
 func (p Payload) Append(dst []byte, m proto.Message) ([]byte, error) {
 	if p == JSONPayload {
 		return AppendJSON(dst, m)
@@ -50,17 +50,17 @@ func (p Payload) Unmarshal(b []byte, m proto.Message) error {
 	return UnmarshalProto(b, m)
 }
 
-// MaxPartsBytes bounds the memory that a client's request takes in addition to its own
-// bytes. 256 KiB is enough for 1,500 list elements. Without this limit a request of 1 MiB
-// could allocate 42 MB: an element of 100 bytes in memory may take only two in the request.
+// MaxPartsBytes limits the memory that a decoded request may use beyond its encoded size. It allows about
+// 1,500 list elements. Without it, a 1 MiB request could allocate 42 MB, because a 2-byte element can
+// decode to 100 bytes.
 const MaxPartsBytes = 256 << 10
 
-// maxUnknown bounds the unknown fields in the content of a request. Each costs every later reading an allocation. 256: two for each entity of a text.
+// maxUnknown limits the unknown fields in a request's message content, since each costs an allocation
+// whenever the content is decoded. It allows two per text entity.
 const maxUnknown = 256
 
-// UnmarshalRequest is Unmarshal for requests of clients. It refuses a request whose parts
-// would take more than MaxPartsBytes, before it allocates anything for them. It returns an
-// estimate of the memory that the request takes, in bytes.
+// UnmarshalRequest is like Unmarshal, for untrusted client requests. It rejects a request that would
+// exceed MaxPartsBytes before allocating the message. size is the request's estimated memory use in bytes.
 func (p Payload) UnmarshalRequest(b []byte, m proto.Message) (size int, err error) {
 	room := MaxPartsBytes
 	switch {
@@ -94,10 +94,10 @@ type envelope struct {
 	seq     uint64
 	at      int64
 	by      string
-	channel string // of a signal: "c:" and digits, or empty
+	channel string // set only for signals, such as "c:17"
 }
 
-// readable returns the envelope, without the author if their id is not valid UTF-8.
+// readable returns e with the author cleared if it is not valid UTF-8.
 func (e envelope) readable() envelope {
 	if !utf8.ValidString(e.by) {
 		e.by = ""
@@ -105,10 +105,9 @@ func (e envelope) readable() envelope {
 	return e
 }
 
-// AppendEvent appends an Event, the data of a publication or a message. channel is only for
-// signals, because their push has no channel name. If the body cannot be encoded, an
-// Unreadable with the same seq replaces the event, so that the events after it are still
-// delivered. ok is then false, so that the caller can count it.
+// AppendEvent appends e encoded as a pb.Event. Set channel only for signals, whose push has no channel
+// field. If the body cannot be encoded, it appends an Unreadable event with the same seq, so that later
+// events can still be delivered, and returns ok == false.
 func AppendEvent(dst []byte, p Payload, e *entity.Event, channel string) (out []byte, ok bool) {
 	mark, env := len(dst), envelope{e.Seq, e.At, e.By, channel}
 	if e.Body != nil && e.Type != nil {
@@ -131,7 +130,7 @@ func AppendEvent(dst []byte, p Payload, e *entity.Event, channel string) (out []
 func appendReadable(dst []byte, p Payload, e *entity.Event, env envelope) (out []byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("the body of a %s panicked: %T", e.Type.Name, r)
+			err = fmt.Errorf("panic while encoding %s body: %T", e.Type.Name, r)
 		}
 	}()
 	if p == JSONPayload {

@@ -12,13 +12,11 @@ import (
 	"kith/actors/entity"
 )
 
-// Generated code (vtprotobuf) reads and writes messages several times as fast as the
-// library, which uses reflection. But generated code does not check strings for UTF-8, does
-// not limit nesting, and truncates field numbers to 32 bits. So it is only used for
-// messages for which sound returns true. The library reads all others, and decides whether
-// they are valid. Generated code reads a message in 0.6 µs instead of 0.9 µs
-// (BenchmarkUnmarshalProto). It writes a reply and a publication in 0.5 µs instead of 0.7
-// µs (BenchmarkReplyAndPublication).
+// Generated code (vtprotobuf) is faster than the reflection-based library: 0.6 µs versus 0.9 µs to decode
+// a message (BenchmarkUnmarshalProto), and 0.5 µs versus 0.7 µs to encode a reply and a publication
+// (BenchmarkReplyAndPublication). However, it does not validate UTF-8 or limit nesting, and it truncates
+// field numbers to 32 bits. It is therefore used only for messages that pass wellFormed. Other messages
+// fall back to the library.
 
 // appendProto appends a message in protobuf. If it fails, dst is unchanged.
 func appendProto(dst []byte, m proto.Message) ([]byte, error) {
@@ -56,9 +54,9 @@ func wellFormed(b []byte, m proto.Message) bool {
 
 // scanStats accumulates memory use and unknown fields while a protobuf message is validated.
 type scanStats struct {
-	budget  int  // for the memory that the message takes in addition to its own bytes; negative: it was too small
-	unknown int  // fields
-	stray   bool // one of those is outside of a Content
+	budget  int  // remaining memory overhead allowed, in bytes; negative if exceeded
+	unknown int  // number of unknown fields
+	stray   bool // an unknown field was found outside pb.Content
 }
 
 // wellFormedWithin is wellFormed with a memory budget.
@@ -116,8 +114,8 @@ func (mi *messageInfo) fieldByNumber(n protowire.Number) *fieldInfo {
 	return nil
 }
 
-// wellFormed reports whether the value of a length-delimited field is well formed. An unknown field
-// (nil) is always sound, because it is stored without being read.
+// wellFormed validates the value of a length-delimited field. A nil f is an unknown field, which always
+// passes because it is stored without being parsed.
 func (f *fieldInfo) wellFormed(value []byte, depth int, t *scanStats) bool {
 	switch {
 	case f == nil:
@@ -127,11 +125,11 @@ func (f *fieldInfo) wellFormed(value []byte, depth int, t *scanStats) bool {
 	case f.text:
 		return utf8.Valid(value)
 	case f.list && f.kind != protoreflect.BytesKind:
-		t.budget -= packedBytes * len(value) // There are at most as many numbers as bytes.
+		t.budget -= packedBytes * len(value) // Assume the worst case of one element per byte.
 		return t.budget >= 0
 	}
 	return true
 }
 
-// packedBytes is the memory that one number of a packed list takes.
+// packedBytes is the in-memory size of one element of a packed list.
 const packedBytes = 8

@@ -14,12 +14,11 @@ import (
 type Protocol uint8
 
 const (
-	// JSON: one object per command or reply, separated by newlines, in a text message.
+	// JSON sends newline-separated JSON objects in WebSocket text messages.
 	JSON Protocol = iota
-	// Protobuf: one length-prefixed message per command or reply, in a binary message.
+	// Protobuf sends length-prefixed protobuf messages in WebSocket binary messages.
 	Protobuf
-	// Stream: the same as Protobuf on raw TCP, without WebSockets. Each command or
-	// reply is a frame.
+	// Stream sends length-prefixed protobuf messages directly over TCP.
 	Stream
 )
 
@@ -43,11 +42,10 @@ func (p Protocol) Opcode() Opcode {
 }
 
 const (
-	// MaxCommands bounds the commands of one message. After connecting, SDKs send all
-	// subscriptions in one message: a session has up to 200 channels.
+	// MaxCommands limits the commands in one message. It lets an SDK subscribe to all of a session's 200
+	// channels in one batch.
 	MaxCommands = 256
-	// MaxSubs bounds the channels of a connect command: five times what a session may
-	// have.
+	// MaxSubs limits the channels in a connect command, to five times a session's default channel limit.
 	MaxSubs = 1000
 )
 
@@ -55,16 +53,18 @@ const (
 // because they would only send the same command again.
 const badCommand = 3501
 
-func tooManyCommands() *Error { return tooLarge("a message may have at most %d commands", MaxCommands) }
+func tooManyCommands() *Error {
+	return tooLarge("a message can contain at most %d commands", MaxCommands)
+}
 
 func malformed(sentence string) *Error { return &Error{Code: badCommand, Msg: sentence} }
 
-// Commands yields the commands of one message in order and stops at the first *Error.
-// A command and its Rpc are valid only until the next one, and as long as the message: see CloneCommand.
+// Commands iterates over the commands in a message, stopping at the first *Error. A command may alias
+// message and is valid only until the next iteration. Use CloneCommand to retain it.
 func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	return func(yield func(*protocol.Command, error) bool) {
 		if len(message) == 0 {
-			yield(nil, malformed("a message must have at least one command"))
+			yield(nil, malformed("a message must contain at least one command"))
 			return
 		}
 		buf := commandBuffers.Get().(*commandBuffer)
@@ -78,7 +78,7 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			var err error
 			cmd, message, err = p.next(message, buf)
 			if err == nil && len(cmd.Connect.GetSubs()) > MaxSubs {
-				err = tooLarge("a connect command may have at most %d channels", MaxSubs)
+				err = tooLarge("a connect command can contain at most %d channels", MaxSubs)
 			}
 			if err != nil {
 				yield(nil, err)
@@ -91,8 +91,8 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	}
 }
 
-// commandBuffer is pooled storage for the command being handled. It saves a sixth of a message's
-// garbage.
+// commandBuffer is pooled storage for the current command. Pooling reduces the garbage per message by a
+// sixth.
 type commandBuffer struct {
 	command protocol.Command
 	rpc     protocol.RPCRequest
@@ -105,7 +105,7 @@ func (r *commandBuffer) release() {
 	commandBuffers.Put(r)
 }
 
-// CloneCommand returns a copy of a command that stays valid.
+// CloneCommand copies a command yielded by Commands so that it can be retained.
 func CloneCommand(c *protocol.Command) *protocol.Command {
 	kept := &protocol.Command{
 		Id: c.Id, Connect: c.Connect, Subscribe: c.Subscribe, Unsubscribe: c.Unsubscribe, Refresh: c.Refresh, Send: c.Send, Ping: c.Ping,
@@ -126,21 +126,21 @@ func (p Protocol) next(message []byte, r *commandBuffer) (cmd *protocol.Command,
 	}
 	size, n := binary.Uvarint(message)
 	if n <= 0 || size > uint64(len(message)-n) {
-		return nil, nil, malformed("a command is longer than its message")
+		return nil, nil, malformed("a command's length prefix exceeds the size of the message")
 	}
 	body, rest := message[n:n+int(size)], message[n+int(size):]
 	cmd, err = parseProtobufCommand(body, r)
 	return cmd, rest, err
 }
 
-// IsPong reports whether a command is the answer to a ping, which is an empty command.
+// IsPong reports whether c is a pong, which the protocol encodes as an empty command.
 func IsPong(c *protocol.Command) bool {
 	return c.Id == 0 && c.Connect == nil && c.Subscribe == nil && c.Unsubscribe == nil && c.Rpc == nil &&
 		c.Refresh == nil && c.Send == nil && c.Ping == nil && !Unsupported(c)
 }
 
-// Unsupported reports whether Kith does not support the command. Such a command gets error
-// 108.
+// Unsupported reports whether c is a Centrifuge command that Kith does not implement. Such commands fail
+// with error code 108.
 func Unsupported(c *protocol.Command) bool {
 	return c.Publish != nil || c.Presence != nil || c.PresenceStats != nil || c.History != nil || c.SubRefresh != nil
 }

@@ -11,14 +11,13 @@ import (
 	"github.com/pires/go-proxyproto"
 )
 
-// A proxy that forwards connections instead of requests can send the client's address
-// before the first byte of the connection. It uses the PROXY protocol, version 2. The
-// caller decides whether to trust the proxy.
+// A TCP proxy can report the client's address by prefixing the connection with a PROXY protocol version 2
+// header. The caller decides whether to trust the proxy.
 
 const (
-	proxyHeaderPrefix = 16 // bytes; the last two are the length of the rest
-	// maxProxyHeaderBytes bounds a PROXY protocol header. 4 KiB: some proxies include the client's
-	// certificate, which may have 2 KiB.
+	proxyHeaderPrefix = 16 // size of the fixed part, which ends with a 2-byte length
+	// maxProxyHeaderBytes limits the size of a PROXY protocol header. It leaves room for a 2 KiB client
+	// certificate, which some proxies include.
 	maxProxyHeaderBytes = 4 << 10
 )
 
@@ -36,7 +35,7 @@ func ParseProxyHeader(b []byte) (client netip.Addr, n int, err error) {
 	n = proxyHeaderPrefix + int(binary.BigEndian.Uint16(b[proxyHeaderPrefix-2:]))
 	switch {
 	case n > maxProxyHeaderBytes:
-		return client, n, fmt.Errorf("the PROXY protocol header has %d bytes; at most %d are allowed", n, maxProxyHeaderBytes)
+		return client, n, fmt.Errorf("the PROXY protocol header is %d bytes; the limit is %d", n, maxProxyHeaderBytes)
 	case len(b) < n:
 		return client, n, nil
 	}

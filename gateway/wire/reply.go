@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// AppendReply appends any reply or push with the library's encoders. Frequent replies
-// have their own functions below, which allocate nothing.
+// AppendReply appends any reply or push, using the Centrifuge library's encoders. Frequent replies have
+// dedicated methods that do not allocate.
 func (p Protocol) AppendReply(dst []byte, r *protocol.Reply) ([]byte, error) {
 	if p == JSON {
 		b, err := protocol.DefaultJsonReplyEncoder.Encode(r)

@@ -6,36 +6,35 @@ import (
 	"math/bits"
 )
 
-// MaxSkippedBytes bounds a message that is too large to be processed and is skipped
-// instead. 1 MiB covers a large text that somebody pasted by mistake. After a larger
-// message the connection is closed and the client must not reconnect, because it would send
-// the message again each time.
+// MaxSkippedBytes is the largest oversized message that is skipped without closing the connection. It
+// covers a long text pasted by mistake. A larger message causes a terminal disconnect, because the client
+// would resend it after reconnecting.
 const MaxSkippedBytes = 1 << 20
 
-// maxSkippedFrames bounds the frames of such a message. Otherwise 170,000 empty ones would cost as little as one request.
+// maxSkippedFrames limits the frames in a skipped message. Otherwise a client could send 170,000 empty
+// frames for the rate limit cost of one request.
 const maxSkippedFrames = 4096
 
-// OversizeError reports a message that was skipped because of its size. The connection stays open,
-// and the caller must refuse the commands in IDs.
+// OversizeError reports a message that was skipped because of its size. The connection stays open, and the
+// caller must send an error for each command in IDs.
 type OversizeError struct {
-	IDs   []uint32 // of its commands, in order; there is at least one
-	Limit int      // maximum number of bytes of a message
+	IDs   []uint32 // command ids in order; never empty
+	Limit int      // maximum message size in bytes
 }
 
 func (o *OversizeError) Error() string {
-	return fmt.Sprintf("a request may have at most %d KiB; split it into smaller requests", o.Limit>>10)
+	return fmt.Sprintf("a request must be at most %d KiB; split it into smaller requests", o.Limit>>10)
 }
 
-// skipper discards an oversize message. It keeps only the command ids, so that each command can be
-// refused.
+// skipper discards an oversized message, keeping only the command ids needed for error replies.
 type skipper struct {
 	ids    idScanner
-	size   int // bytes of the message so far, and of its frames' headers
+	size   int // message size so far, including frame headers
 	frames int
-	left   int    // bytes of the current frame that are still to come
-	key    uint32 // masks the next of these bytes
+	left   int    // bytes remaining in the current frame
+	key    uint32 // masking key, rotated to align with the next byte
 	within bool   // inside a frame
-	last   bool   // that frame ends the message
+	last   bool   // the current frame is the message's last
 }
 
 // idScanner extracts command ids from a message that arrives in chunks.
@@ -70,13 +69,13 @@ func (s *skipper) skip(b []byte) (n int) {
 	return n
 }
 
-// end returns the error for the skipped message: an *OversizeError, or an *Error if its
-// commands cannot be refused one by one.
+// end returns an *OversizeError for the skipped message, or an *Error if it had no command ids or too
+// many.
 func (s *skipper) end(limit int) error {
 	ids := s.ids.found()
 	switch {
 	case len(ids) == 0:
-		return malformed("a command needs an id above 0")
+		return malformed("the command id must be greater than 0")
 	case len(ids) > MaxCommands:
 		return tooManyCommands()
 	}
@@ -99,16 +98,16 @@ type jsonIDScanner struct {
 	depth   int
 	text    bool    // inside a string
 	escaped bool    // the previous character was a backslash
-	key     [3]byte // the beginning of the last key of the top-level object
-	length  int     // of that key, up to len(key); a key longer than "id" is another one
-	value   bool    // the top-level object is at a value, not at a key
+	key     [3]byte // prefix of the latest top-level key, long enough to recognize "id"
+	length  int     // number of bytes used in key
+	value   bool    // scanning a top-level value rather than a key
 }
 
 func (j *jsonIDScanner) read(b []byte) {
 	for len(b) > 0 {
 		if j.text && !j.escaped && !j.atKey() {
-			// Nearly every message that is too large has one long text. Skipping the text
-			// here reduces the CPU time for 1 MiB from 2.1 to 1.1 ms (BenchmarkSkip).
+			// Fast path: oversized messages usually consist of one long string. This cuts the CPU time for
+			// 1 MiB from 2.1 ms to 1.1 ms (BenchmarkSkip).
 			n := 0
 			for n < len(b) && b[n] != '"' && b[n] != '\\' {
 				n++
@@ -179,9 +178,9 @@ func (j *jsonIDScanner) found() []uint32 {
 type protobufIDScanner struct {
 	ids    []uint32
 	id     uint64
-	left   uint64 // bytes of the command that are still to come
-	skip   uint64 // bytes of the command that belong to a value that is not needed
-	varint uint64 // the part of the current varint that was read
+	left   uint64 // bytes remaining in the current command
+	skip   uint64 // bytes remaining in an ignored field value
+	varint uint64 // the partially decoded varint
 	shift  int
 	at     varintRole
 	field  uint64 // the tag of the value that is being read
@@ -256,7 +255,7 @@ func (p *protobufIDScanner) take(v uint64) {
 	}
 }
 
-// spend counts bytes of the command. Its last byte must also end its last field.
+// spend consumes n bytes of the current command, and checks that the command ends on a field boundary.
 func (p *protobufIDScanner) spend(n uint64) {
 	p.left -= n // This cannot underflow, because skip is checked below.
 	switch {

@@ -4,22 +4,20 @@ import (
 	"github.com/centrifugal/protocol"
 )
 
-// On raw TCP a frame is one length-prefixed command, reply or push of the protobuf
-// protocol: the same bytes as in a WebSocket message, without the WebSocket header. An
-// empty frame, the single byte 0, is a ping of the server or the client's answer to it.
+// On raw TCP, a frame is one length-prefixed protobuf command, reply or push. The bytes are the same as in
+// a WebSocket message, without the WebSocket header. An empty frame, the single byte 0, is a ping or a
+// pong.
 
 const (
 	varintBits = 7    // bits of the length in each byte
 	varintMore = 0x80 // set if another byte follows
 )
 
-// NextDelimited returns the next frame at the beginning of b. The frame aliases b and
-// includes its length prefix, as Protocol.Commands expects. n is its size, or 0 if b
-// does not hold the whole frame yet.
+// NextDelimited returns the first frame in b without allocating. The frame aliases b and includes its
+// length prefix, as Protocol.Commands expects. n is its size, or 0 if the frame is incomplete.
 //
-// limit is the maximum number of bytes in a frame after its length. A longer frame is
-// refused as soon as its length was read. Nothing is allocated for any frame. After an
-// error the connection must be closed.
+// limit is the maximum frame size, excluding the prefix. An oversized frame is rejected as soon as its
+// prefix has been read. After an error, the connection must be closed.
 func NextDelimited(b []byte, limit int) (frame []byte, n int, err error) {
 	size, head, err := parseLength(b, limit)
 	if err != nil || head == 0 || len(b)-head < size {
@@ -29,9 +27,8 @@ func NextDelimited(b []byte, limit int) (frame []byte, n int, err error) {
 	return b[:n], n, nil
 }
 
-// parseLength reads the length of a frame. size is the number of bytes that the length
-// itself takes, or 0 if b does not contain the whole length. An error for some bytes does
-// not depend on the bytes after them.
+// parseLength decodes a frame's varint length prefix. size is the size of the prefix, or 0 if it is
+// incomplete. Errors do not depend on how the input is split across reads.
 func parseLength(b []byte, limit int) (length, size int, err error) {
 	for i, c := range b {
 		shift := varintBits * i
@@ -40,9 +37,8 @@ func parseLength(b []byte, limit int) (length, size int, err error) {
 		case c == 0 && i > 0:
 			return 0, 0, malformed("a frame's length must be written in the shortest form")
 		case length > limit, c >= varintMore && 1<<(shift+varintBits) > limit:
-			// In the shortest form the next byte is not 0, so the length would exceed
-			// the limit.
-			return 0, 0, tooLarge("a frame may have at most %d bytes", limit)
+			// A minimal varint has no trailing zero byte, so any continuation would exceed the limit.
+			return 0, 0, tooLarge("a frame must be at most %d bytes", limit)
 		case c < varintMore:
 			return length, i + 1, nil
 		}
@@ -67,8 +63,8 @@ func (p Protocol) Close(dst []byte, mark int) []byte {
 	return CloseFrame(dst, mark, p.Opcode())
 }
 
-// AppendEnd appends the last frame of a connection, which contains the reason for its end.
-// On a WebSocket this is a close frame, on a Stream it is Centrifuge's disconnect push.
+// AppendEnd appends a connection's final frame with the disconnect code and reason: a close frame for
+// WebSocket, or a Centrifuge disconnect push for Stream.
 func (p Protocol) AppendEnd(dst []byte, code uint16, reason string) []byte {
 	if p != Stream {
 		return AppendClose(dst, code, reason)
@@ -77,7 +73,7 @@ func (p Protocol) AppendEnd(dst []byte, code uint16, reason string) []byte {
 		Disconnect: &protocol.Disconnect{Code: uint32(code), Reason: reason},
 	}})
 	if err != nil {
-		panic("wire: a disconnect cannot be encoded: " + err.Error())
+		panic("wire: cannot encode disconnect: " + err.Error())
 	}
 	return out
 }

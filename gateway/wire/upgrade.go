@@ -9,18 +9,16 @@ import (
 	"strings"
 )
 
-// SocketPath is the path of the WebSocket endpoint. The documentation of the SDKs uses the
-// same path.
+// SocketPath is the path of the WebSocket endpoint. It matches the Centrifuge SDK documentation.
 const SocketPath = "/connection/websocket"
 
 // ProxyAdvice explains the most common cause of a request to SocketPath that is not an upgrade.
-const ProxyAdvice = "a proxy must use HTTP/1.1 and forward the headers Upgrade and Connection (see deploy/nginx.conf)"
+const ProxyAdvice = "a proxy must use HTTP/1.1 and forward the Upgrade and Connection headers (see deploy/nginx.conf)"
 
 const (
-	// MaxHeaderBytes bounds an upgrade request. Browsers send about 600 bytes,
-	// most of it cookies.
+	// MaxHeaderBytes limits the size of an upgrade request. Browsers send about 600 bytes, mostly cookies.
 	MaxHeaderBytes = 8 << 10
-	// maxHeaderLines bounds the work that one request can cause.
+	// maxHeaderLines limits the number of headers in an upgrade request, to bound parsing work.
 	maxHeaderLines = 100
 
 	webSocketVersion = "13"
@@ -33,11 +31,11 @@ const (
 
 // An Upgrade is a valid request for a WebSocket connection.
 type Upgrade struct {
-	Path   string // as it was sent, not unescaped; begins with '/'
-	Query  string // what follows '?', as it was sent
+	Path   string // raw, still escaped; starts with '/'
+	Query  string // raw query string, without the '?'
 	Host   string
 	Origin string // empty if the client is not a browser
-	// ForwardedFor is the header X-Forwarded-For. Any client can send it, so pass it to
+	// ForwardedFor is the X-Forwarded-For header. Clients can forge it, so interpret it only with
 	// ratelimit.Proxies.Client.
 	ForwardedFor string
 
@@ -49,10 +47,10 @@ type Upgrade struct {
 	accept      [28]byte
 }
 
-// An UpgradeError is the reason why a request was refused.
+// An UpgradeError describes a rejected WebSocket handshake.
 type UpgradeError struct {
-	Status int    // HTTP status, one of those below
-	Msg    string // a sentence
+	Status int    // one of this package's Status constants
+	Msg    string // sent as the response body
 }
 
 func (e *UpgradeError) Error() string { return e.Msg }
@@ -61,7 +59,7 @@ func refuse(status int, format string, args ...any) *UpgradeError {
 	return &UpgradeError{status, fmt.Sprintf(format, args...)}
 }
 
-// HTTP statuses with which a request for a WebSocket can be refused.
+// HTTP status codes for rejected WebSocket handshakes.
 const (
 	StatusBadRequest      = 400
 	StatusForbidden       = 403
@@ -91,9 +89,9 @@ var (
 	headerEnd = []byte("\r\n\r\n")
 )
 
-// ParseUpgrade parses the request at the beginning of b and returns its exact size: the
-// client's first frames may follow it. n is 0 without an error if b does not hold the
-// whole request yet. The error is an *UpgradeError.
+// ParseUpgrade parses the WebSocket handshake request at the start of b (RFC 6455 §4.2.1). n is the
+// request's size, and frames may follow it in b. If the request is incomplete, n is 0 and err is nil. Any
+// error is an *UpgradeError.
 func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
 	if _, n, _ := ParseProxyHeader(b); n > 0 && len(b) > 0 {
 		return u, 0, refuse(StatusForbidden, "the PROXY protocol is only accepted from trusted proxies; the operator can add this address to trusted_proxies")
@@ -104,14 +102,14 @@ func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
 	end := bytes.Index(b[:min(len(b), MaxHeaderBytes)], headerEnd)
 	switch {
 	case end < 0 && len(b) >= MaxHeaderBytes:
-		return u, 0, refuse(StatusHeaderTooLarge, "the request's header may have at most %d bytes", MaxHeaderBytes)
+		return u, 0, refuse(StatusHeaderTooLarge, "the request headers must be at most %d bytes", MaxHeaderBytes)
 	case end < 0:
 		return u, 0, nil
 	}
 	n = end + len(headerEnd)
 	lines := strings.Split(string(b[:end]), "\r\n")
 	if len(lines)-1 > maxHeaderLines {
-		return u, n, refuse(StatusHeaderTooLarge, "the request may have at most %d header lines", maxHeaderLines)
+		return u, n, refuse(StatusHeaderTooLarge, "the request can contain at most %d header lines", maxHeaderLines)
 	}
 	if err := u.parseTarget(lines[0]); err != nil {
 		return Upgrade{}, n, err
@@ -128,8 +126,8 @@ func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
 	return u, n, nil
 }
 
-// IsUpgrade reports whether b begins with a request for a WebSocket, even if the
-// request is malformed. It is for ports that serve other requests as well.
+// IsUpgrade reports whether b starts with a WebSocket handshake request, even a malformed one. It
+// distinguishes handshakes from plain HTTP on a shared port.
 func IsUpgrade(b []byte) bool {
 	head, _, _ := bytes.Cut(b, headerEnd)
 	if !bytes.HasPrefix(head, method) {
@@ -158,7 +156,7 @@ func (u *Upgrade) parseTarget(line string) *UpgradeError {
 	}
 	for i := range len(target) {
 		if c := target[i]; c <= ' ' || c >= 0x7f || c == '#' {
-			return refuse(StatusBadRequest, "the request target has a character that must be escaped")
+			return refuse(StatusBadRequest, "the request target contains a character that must be escaped")
 		}
 	}
 	u.Path, u.Query, _ = strings.Cut(target, "?")
@@ -170,7 +168,7 @@ type upgradeHeaders struct {
 	host, key, version, origin singleHeader
 	length, encoding           singleHeader
 
-	connection, upgrade bool // whether the header has the token "upgrade" or "websocket"
+	connection, upgrade bool // whether "Connection: upgrade" and "Upgrade: websocket" were sent
 	subprotocols        []string
 	forwardedFor        []string
 }
@@ -181,7 +179,7 @@ type singleHeader struct {
 	seen  bool
 }
 
-// add takes one header line.
+// add parses one header line.
 func (h *upgradeHeaders) add(line string) *UpgradeError {
 	name, value, ok := strings.Cut(line, ":")
 	if !ok || !isToken(name) {
@@ -190,7 +188,7 @@ func (h *upgradeHeaders) add(line string) *UpgradeError {
 	value = strings.Trim(value, " \t")
 	for i := range len(value) {
 		if c := value[i]; c < ' ' && c != '\t' || c == 0x7f {
-			return refuse(StatusBadRequest, "the header %s has a control character", name)
+			return refuse(StatusBadRequest, "the %s header contains a control character", name)
 		}
 	}
 
@@ -224,7 +222,7 @@ func (h *upgradeHeaders) add(line string) *UpgradeError {
 		return nil
 	}
 	if field.seen {
-		return refuse(StatusBadRequest, "the header %s is repeated", name)
+		return refuse(StatusBadRequest, "the %s header is repeated", name)
 	}
 	*field = singleHeader{value, true}
 	return nil
@@ -234,18 +232,18 @@ func (h *upgradeHeaders) add(line string) *UpgradeError {
 func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 	switch {
 	case !ValidHost(h.host.value):
-		return refuse(StatusBadRequest, "the header Host is missing or malformed")
+		return refuse(StatusBadRequest, "the Host header is missing or malformed")
 	case h.encoding.seen, h.length.seen && h.length.value != "0":
 		// The body would be read as WebSocket frames.
-		return refuse(StatusBadRequest, "a request for an upgrade must have no body")
+		return refuse(StatusBadRequest, "a WebSocket upgrade request must not have a body")
 	case !h.upgrade, !h.connection:
 		return refuse(StatusUpgradeRequired, "this address only accepts WebSocket connections: send `Connection: Upgrade` and `Upgrade: websocket`; "+ProxyAdvice)
 	case h.version.value != webSocketVersion:
-		return refuse(StatusUpgradeRequired, "the header Sec-WebSocket-Version must be %s", webSocketVersion)
+		return refuse(StatusUpgradeRequired, "the Sec-WebSocket-Version header must be %s", webSocketVersion)
 	}
 	key, err := base64.StdEncoding.Strict().DecodeString(h.key.value)
 	if err != nil || len(key) != webSocketKeySize {
-		return refuse(StatusBadRequest, "the header Sec-WebSocket-Key must be %d bytes in base64", webSocketKeySize)
+		return refuse(StatusBadRequest, "the Sec-WebSocket-Key header must be %d bytes in base64", webSocketKeySize)
 	}
 	sum := sha1.Sum([]byte(h.key.value + webSocketGUID))
 	base64.StdEncoding.Encode(u.accept[:], sum[:])
@@ -253,8 +251,8 @@ func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 	return u.chooseProtocol(h.subprotocols)
 }
 
-// chooseProtocol chooses the first subprotocol of the client that Kith supports. If there
-// is none, it uses the query.
+// chooseProtocol selects the first supported subprotocol that the client offers, falling back to the query
+// parameters.
 func (u *Upgrade) chooseProtocol(offers []string) *UpgradeError {
 	for _, list := range offers {
 		for offer := range strings.SplitSeq(list, ",") {
@@ -295,8 +293,8 @@ func (u *Upgrade) AppendResponse(dst []byte) []byte {
 	return append(dst, headerEnd...)
 }
 
-// AppendRefusal appends a response that refuses the request and ends the connection:
-// one of the statuses above and a sentence.
+// AppendRefusal appends a plain text HTTP error response with "Connection: close". status must be one of
+// this package's Status constants.
 func AppendRefusal(dst []byte, status int, sentence string) []byte {
 	dst = append(dst, "HTTP/1.1 "...)
 	dst = strconv.AppendInt(dst, int64(status), 10)
@@ -328,8 +326,8 @@ func hasToken(list, token string) bool {
 	return false
 }
 
-// ValidHost reports whether s can be a host, with or without a port. A host has no
-// character that separates lists, users or paths.
+// ValidHost reports whether s is an acceptable Host header value. It rejects empty values and delimiters
+// such as ',', '@' and '/'.
 func ValidHost(s string) bool {
 	return s != "" && !strings.ContainsAny(s, " \t,;@/\\?#<>\"'`{}|^%")
 }

@@ -12,7 +12,7 @@ import (
 // An Opcode is the type of a WebSocket frame.
 type Opcode uint8
 
-// The opcodes of RFC 6455. All others are reserved, and are refused.
+// Opcodes defined by RFC 6455. All other values are reserved and rejected.
 const (
 	Continuation Opcode = 0x0
 	Text         Opcode = 0x1
@@ -36,8 +36,7 @@ const (
 	maskBytes       = 4
 )
 
-// maxFragments bounds the fragments of one message. Browsers send one fragment, and Go and
-// Java clients send a few. A larger number would only cost time.
+// maxFragments limits the fragments in one message. Browsers send one, and Go and Java clients send a few.
 const maxFragments = 64
 
 // Control reports whether the opcode is that of a control frame. Control frames may be
@@ -48,7 +47,7 @@ func (op Opcode) Control() bool { return op&0x8 != 0 }
 // that were passed to Decoder.Next.
 type Message struct {
 	Op   Opcode // never Continuation, except in the zero Message
-	Data []byte // use CloseStatus to read that of a Close message
+	Data []byte // for a Close message, decode with CloseStatus
 }
 
 // CloseStatus returns the code and the reason of a Close message. The code is 0 if the peer
@@ -60,9 +59,8 @@ func (m Message) CloseStatus() (code uint16, reason string) {
 	return binary.BigEndian.Uint16(m.Data), string(m.Data[2:])
 }
 
-// A Decoder reads messages from the bytes that a client sent. The zero value is ready.
-// Between messages it holds no memory; during a fragmented message it holds the
-// fragments so far, which are within the limit given to Next.
+// A Decoder reassembles messages from a client's byte stream. It holds memory only while a fragmented
+// message is incomplete, up to the limit passed to Next. The zero value is ready to use.
 type Decoder struct{ partial *partialMessage }
 
 // partialMessage is a message whose last fragment has not arrived.
@@ -84,15 +82,15 @@ func (m *partialMessage) size() int {
 	return len(m.data)
 }
 
-// Next reads the next message from b, which continues after the bytes that were consumed so
-// far. It returns how many bytes it consumed; the caller discards them when it is done with
-// the message. The zero Message means that no message is complete yet. n may be positive
-// even then, because fragments are consumed as they arrive.
+// Next decodes the next message from b, the input not yet consumed, and unmasks it in place. It returns
+// the number of bytes consumed, which the caller discards when done with the message. If no message is
+// complete, it returns the zero Message, though n may be positive because fragments are consumed as they
+// arrive.
 //
-// Payloads are unmasked in place. limit is the maximum size of a message in bytes. A larger
-// message, up to most bytes, is skipped: at its end Next returns an *OversizeError, and can then
-// be called again. A message above most is refused as soon as the header of a frame shows
-// its size. After any other error the connection must be closed.
+// limit is the maximum message size in bytes. A message whose size is between limit and most is skipped
+// and reported as an *OversizeError, after which decoding can continue. A larger message is rejected as
+// soon as a frame header reveals its size. After any error other than *OversizeError, the connection must
+// be closed.
 func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) {
 	for {
 		if d.partial != nil && d.partial.skipper != nil && d.partial.skipper.within {
@@ -129,8 +127,7 @@ func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) 
 	}
 }
 
-// NextDelimited does the same as Next for a Stream. The frames are those of the function
-// NextDelimited.
+// NextDelimited is like Next, for the length-prefixed frames of the Stream protocol.
 func (d *Decoder) NextDelimited(b []byte, limit, most int) (frame []byte, n int, err error) {
 	if d.partial == nil {
 		length, size, err := parseLength(b, most)
@@ -155,7 +152,7 @@ func (d *Decoder) Buffered() int {
 	return len(d.partial.data)
 }
 
-// startSkipping begins to skip a message at this frame, and drops its earlier fragments.
+// startSkipping starts skipping a frame, and discards any buffered fragments of its message.
 func (d *Decoder) startSkipping(h header, size int) {
 	if d.partial == nil {
 		d.partial = &partialMessage{op: h.op}
@@ -199,7 +196,7 @@ func parseHeader(b []byte) (h header, size int, err error) {
 	h.length = uint64(b[1] & lenBits)
 	switch {
 	case b[0]&rsvBits != 0:
-		return h, 0, protocolError("a reserved bit is set, but no extension was agreed on")
+		return h, 0, protocolError("a reserved bit is set, but no extension was negotiated")
 	case h.op > Binary && h.op < Close || h.op > Pong:
 		return h, 0, protocolError("the opcode %#x is reserved", uint8(h.op))
 	case b[1]&maskBit == 0:
@@ -207,7 +204,7 @@ func parseHeader(b []byte) (h header, size int, err error) {
 	case h.op.Control() && !h.fin:
 		return h, 0, protocolError("a control frame must not be fragmented")
 	case h.op.Control() && h.length > maxControlBytes:
-		return h, 0, protocolError("a control frame may have at most %d bytes", maxControlBytes)
+		return h, 0, protocolError("a control frame must be at most %d bytes", maxControlBytes)
 	}
 
 	size = 2
@@ -247,27 +244,27 @@ func shortest(size int, length uint64) bool {
 	return true
 }
 
-// admit refuses a frame that breaks the protocol or a limit. keep reports whether the
-// message is still small enough to be kept instead of skipped.
+// admit validates a frame against the protocol and the size limits. keep is false if the message must be
+// skipped.
 func (d *Decoder) admit(h header, limit, most int) (keep bool, err error) {
 	size := d.partial.size()
 	switch {
 	case h.op.Control():
 		return true, nil
 	case h.op == Continuation && d.partial == nil:
-		return false, protocolError("there is no message to continue")
+		return false, protocolError("unexpected continuation frame")
 	case h.op != Continuation && d.partial != nil:
-		return false, protocolError("a new message began before the previous one ended")
+		return false, protocolError("a new message started before the previous one ended")
 	case h.length > uint64(max(0, most-size)):
-		return false, tooLarge("a message may have at most %d bytes", most)
+		return false, tooLarge("a message must be at most %d bytes", most)
 	case d.partial != nil && d.partial.skipper != nil && d.partial.skipper.frames == maxSkippedFrames:
-		return false, tooLarge("a message may have at most %d fragments", maxFragments)
+		return false, tooLarge("a message can contain at most %d fragments", maxFragments)
 	case d.partial != nil && d.partial.skipper != nil || h.length > uint64(max(0, limit-size)):
 		return false, nil
 	case h.fin || d.partial == nil || d.partial.fragments < maxFragments-1:
 		return true, nil
 	case most <= limit:
-		return false, tooLarge("a message may have at most %d fragments", maxFragments)
+		return false, tooLarge("a message can contain at most %d fragments", maxFragments)
 	}
 	return false, nil
 }
@@ -312,14 +309,14 @@ func checkClose(payload []byte) error {
 		return nil
 	}
 	if len(payload) == 1 {
-		return protocolError("a close frame must be empty or begin with a code of two bytes")
+		return protocolError("a close frame must be empty or start with a 2-byte code")
 	}
 	code := binary.BigEndian.Uint16(payload)
 	// 1004 is reserved; 1005, 1006 and 1015 are for local use and are never sent. 1012
 	// to 1014 were registered after the RFC.
 	sendable := code >= 1000 && code <= 1014 && (code < 1004 || code > 1006)
 	if !sendable && (code < 3000 || code > 4999) {
-		return protocolError("the close code %d may not be sent", code)
+		return protocolError("the close code %d is reserved or invalid", code)
 	}
 	if !utf8.Valid(payload[2:]) {
 		return errNotUTF8
@@ -355,11 +352,11 @@ func appendHeader(dst []byte, op Opcode, length int) []byte {
 	return binary.BigEndian.AppendUint64(append(dst, len64), uint64(length))
 }
 
-// maxReasonBytes is the space for the reason in a close frame.
+// maxReasonBytes is the maximum length of the reason in a close frame.
 const maxReasonBytes = maxControlBytes - 2
 
-// AppendClose appends a close frame. A reason that is too long is truncated. Code 0 makes
-// an empty close frame, which is the answer to an empty one.
+// AppendClose appends a close frame, truncating reason to 123 bytes. Code 0 produces an empty close frame,
+// for replying to a peer that sent no code.
 func AppendClose(dst []byte, code uint16, reason string) []byte {
 	if code == 0 {
 		return append(dst, finBit|byte(Close), 0)
@@ -378,9 +375,8 @@ func AppendClose(dst []byte, code uint16, reason string) []byte {
 //	dst = CloseFrame(dst, mark, Text)
 func OpenFrame(dst []byte) []byte { return append(dst, make([]byte, commonHeader)...) }
 
-// commonHeader is the size of the header of a frame with 126 to 65,535 bytes. For other
-// sizes CloseFrame moves the payload. That costs little for small payloads, and larger ones
-// are rare.
+// commonHeader is the header size for payloads of 126 to 65,535 bytes. For other sizes, CloseFrame must
+// move the payload, but small payloads are cheap to move and larger ones are rare.
 const commonHeader = 4
 
 // CloseFrame writes the header of the frame that OpenFrame began at mark.

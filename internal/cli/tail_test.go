@@ -69,7 +69,7 @@ func TestTail_StartsAtSince(t *testing.T) {
 		must(t, stop())
 	}
 	c := TailCmd{ClientFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 7}
-	if err := c.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), "the log only has events 1 to 6") {
+	if err := c.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), "the log ends at event 6") {
 		t.Errorf("since 7 of 6: %v", err)
 	}
 }
@@ -103,7 +103,7 @@ func TestTail_DeliversOnceAcrossReconnects(t *testing.T) {
 			want++
 		}
 	}
-	if note := notes.next(t); !strings.Contains(note, "connecting again") {
+	if note := notes.next(t); !strings.Contains(note, "reconnecting") {
 		t.Errorf("the first note is %q", note)
 	}
 	if err := stop(); err != nil || len(out.all) > 0 {
@@ -163,8 +163,8 @@ func TestTail_ErrorsAndExitCodes(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "there is no log c:" + conversation.String() + ", or you may not read it"},
-		{"u:bob", ann, exitRefused, "there is no log u:bob, or you may not read it"},
+		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "log c:" + conversation.String() + " does not exist, or you do not have access to it"},
+		{"u:bob", ann, exitRefused, "log u:bob does not exist, or you do not have access to it"},
 		{"c:17", ClientFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
 		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id> with a numeric ID"},
 		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id> with a numeric ID"},
@@ -201,7 +201,7 @@ func TestTail_EndsWithMembership(t *testing.T) {
 	}
 	select {
 	case err := <-over:
-		if err == nil || !strings.Contains(err.Error(), "the log has ended: you are not in the conversation any more") {
+		if err == nil || !strings.Contains(err.Error(), "unsubscribed by the server: you are no longer a member of this conversation") {
 			t.Errorf("it ended with %v", err)
 		}
 	case <-time.After(servertest.Timeout):

@@ -30,7 +30,7 @@ func TestFileDescriptors_TooManyConnectionsFailAtStart(t *testing.T) {
 		must(t, n.DB.Close())
 		t.Skip("this system grants millions of files")
 	}
-	if !strings.Contains(err.Error(), "the limit of open files is") || !strings.Contains(err.Error(), "ulimit -n") {
+	if !strings.Contains(err.Error(), "the open file limit is") || !strings.Contains(err.Error(), "ulimit -n") {
 		t.Errorf("newNode = %v, want a sentence about open files", err)
 	}
 }

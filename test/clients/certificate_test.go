@@ -191,7 +191,7 @@ func TestACME_ExplainsFailedOrder(t *testing.T) {
 		return string(body)
 	}
 	until(t, func() error {
-		if text := ready(); !strings.Contains(text, "check that port 443 of the domain leads to listen.ws") {
+		if text := ready(); !strings.Contains(text, "check that port 443 of the domain reaches this server's listen.ws") {
 			return errors.New("/readyz does not say what to do: " + text)
 		}
 		return nil

@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-// Close closes the connection without blocking. The Close of a tls.Conn blocks for up to
-// 5 s if the client does not read. It also waits for a write in progress, and that may
-// have no deadline: crypto/tls answers a KeyUpdate while it reads.
+// Close closes the connection without blocking. By contrast, tls.Conn.Close blocks for up to 5 seconds if
+// the peer is not reading. It also waits for any write in progress, such as a KeyUpdate reply, which may
+// have no deadline.
 func (c *Conn) Close() error {
 	c.transport.closing.Store(true)
-	_ = c.transport.Conn.SetWriteDeadline(time.Unix(1, 0)) // Ends a write in progress. On a loop there is none.
+	_ = c.transport.Conn.SetWriteDeadline(time.Unix(1, 0)) // Interrupt any blocked write.
 	return c.Conn.Close()
 }
 
 // transport is the replaceable connection beneath a tls.Conn.
 type transport struct {
 	net.Conn
-	closing atomic.Bool // from now on, Write does not block
+	closing atomic.Bool // makes Write non-blocking
 
-	limited    bool // it is a server's
-	readBudget int  // bytes that may be read before data has to come out; the reader's
+	limited    bool // enforce readBudget; set on the server side
+	readBudget int  // bytes that may be read without yielding plaintext; used only by the reader
 }
 
 func (tr *transport) SetWriteDeadline(t time.Time) error {

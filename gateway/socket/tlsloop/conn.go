@@ -1,10 +1,9 @@
-// Package tlsloop runs TLS connections on an event loop of gnet, with crypto/tls.
+// Package tlsloop runs crypto/tls connections on a gnet event loop.
 //
-// A tls.Conn blocks, which an event loop must not do. But crypto/tls lets a Read be
-// repeated after a temporary error, such as a timeout. So on a loop, a Read without
-// data returns such an error (ErrWouldBlock). Go guarantees this for timeouts only, so the
-// tests have to pass with each new version of Go. A handshake cannot be repeated; it
-// needs a goroutine until it is complete.
+// An event loop must not block, so when no data is available, the underlying Read returns [ErrWouldBlock].
+// crypto/tls treats that error as a timeout and allows the Read to be retried. Go guarantees this only for
+// real timeouts, so run the tests with every new Go version. A handshake cannot be retried, and needs its
+// own goroutine until it completes.
 package tlsloop
 
 import (
@@ -19,8 +18,8 @@ import (
 // buffer of this size returns all of one record.
 const RecordBytes = 16 << 10
 
-// A Conn is a TLS connection whose underlying connection can be replaced: a blocking
-// one for the handshake, then one on an event loop, or another blocking one.
+// A Conn is a TLS connection with a replaceable transport. After the handshake, it can move between
+// blocking I/O and an event loop.
 type Conn struct {
 	*tls.Conn
 	transport *transport
@@ -42,8 +41,8 @@ func Client(c net.Conn, cfg *tls.Config) *Conn {
 // Transport returns the underlying connection.
 func (c *Conn) Transport() net.Conn { return c.transport.Conn }
 
-// SetTransport replaces the underlying connection. early is what was already read from the new
-// one.
+// SetTransport replaces the underlying connection. early holds any bytes already read from the new
+// connection, which are consumed first.
 func (c *Conn) SetTransport(to net.Conn, early []byte) { c.transport.Conn = &PrefixConn{to, early} }
 
 // MoveToLoop replaces the underlying connection by one on an event loop. From then on
@@ -61,8 +60,8 @@ func (c *Conn) Append(b []byte) ([]byte, error) {
 	return b[:len(b)+n], err
 }
 
-// Unread takes the bytes that were received but not decrypted, so that the connection
-// can be moved away from its event loop.
+// Unread removes and returns the buffered ciphertext, for passing to SetTransport when the connection
+// changes transports.
 func (c *Conn) Unread() []byte {
 	p, ok := c.transport.Conn.(*PrefixConn)
 	if !ok {
@@ -70,7 +69,7 @@ func (c *Conn) Unread() []byte {
 	}
 	early := p.Prefix
 	if loop, ok := p.Conn.(loopConn); ok {
-		b, _ := loop.Next(-1) // It cannot fail: it takes only buffered data.
+		b, _ := loop.Next(-1) // Cannot fail, because it reads only buffered data.
 		early = slices.Concat(early, b)
 	}
 	p.Prefix = nil
@@ -80,9 +79,10 @@ func (c *Conn) Unread() []byte {
 // PrefixConn is a connection whose Read returns Prefix before it reads from Conn.
 type PrefixConn struct {
 	net.Conn
-	Prefix []byte // what to return first
+	Prefix []byte
 }
 
+// Read implements io.Reader.
 func (p *PrefixConn) Read(b []byte) (n int, err error) {
 	if len(p.Prefix) == 0 {
 		p.Prefix = nil
@@ -108,6 +108,10 @@ var ErrWouldBlock net.Error = wouldBlockError{}
 
 type wouldBlockError struct{}
 
-func (wouldBlockError) Error() string   { return "no data yet" }
-func (wouldBlockError) Timeout() bool   { return true }
+func (wouldBlockError) Error() string { return "no data yet" }
+
+// Timeout implements net.Error.
+func (wouldBlockError) Timeout() bool { return true }
+
+// Temporary implements net.Error. Returning true lets crypto/tls retry the read.
 func (wouldBlockError) Temporary() bool { return true }

@@ -2,18 +2,19 @@ package tlsloop
 
 import "errors"
 
-// crypto/tls collects a handshake message of up to 256 KiB, also after the handshake, where no limit
-// of ours sees it. So a server gives it only so many bytes for which no data comes out.
+// crypto/tls buffers handshake messages of up to 256 KiB, even after the handshake, and this memory is
+// invisible to the gateway's limits. Servers therefore limit how many bytes it may read without producing
+// application data.
 const (
-	// maxHandshakeBytes bounds what a client sends in a handshake. 16 KiB: a hello has 2 KiB and may
-	// come twice, and no certificate is asked for.
+	// maxHandshakeBytes limits the bytes that a client may send during the handshake. A ClientHello is
+	// about 2 KiB and may be sent twice, and client certificates are not requested.
 	maxHandshakeBytes = 16 << 10
-	// maxControlBytes bounds what it sends between two pieces of data: the largest record of TLS 1.2,
-	// which leaves room for dozens of key updates in TLS 1.3.
+	// maxControlBytes limits the bytes read without producing application data. It fits the largest TLS
+	// 1.2 record, or dozens of TLS 1.3 key updates.
 	maxControlBytes = 5 + RecordBytes + 2048
 )
 
-var errNoData = errors.New("the client sends TLS records without data")
+var errNoData = errors.New("too many TLS records without application data")
 
 // Read returns decrypted data. Only one goroutine may read at a time.
 func (c *Conn) Read(b []byte) (int, error) {
@@ -30,7 +31,8 @@ func (c *Conn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Read shortens what crypto/tls reads ahead, so that it fails only if more than the read budget is needed.
+// Read enforces readBudget. It truncates read-ahead, and fails only when crypto/tls actually needs more
+// than the budget.
 func (tr *transport) Read(b []byte) (int, error) {
 	if !tr.limited {
 		return tr.Conn.Read(b)
