@@ -63,7 +63,7 @@ func TestDev_UsesFakeTranslatorUnlessConfigured(t *testing.T) {
 	for _, p := range c.Parties("demo")[1:3] {
 		got = append(got, p.Describe(func(english string) string { return english }).Name)
 	}
-	if want := []string{"A stand-in, which only pretends", "example.com"}; !slices.Equal(got, want) {
+	if want := []string{"Demo service (simulated)", "example.com"}; !slices.Equal(got, want) {
 		t.Errorf("the translator and the transcriber are %q, want %q", got, want)
 	}
 }

@@ -77,7 +77,7 @@ func TestDemo_IsPopulatedOnce(t *testing.T) {
 		for _, tribe := range tribes.Tribes {
 			pages += s.Get(t, fmt.Sprint("/t/", tribe.ConversationId)).Want(t, 200, "og:image").Text
 		}
-		for _, want := range []string{"Full, with a waiting list", "More dates follow", "Waiting for the fog to lift", "kayak"} {
+		for _, want := range []string{"Full (waitlist open)", "Recurring event", "Waiting for the fog to lift", "kayak"} {
 			if !strings.Contains(pages, want) {
 				t.Errorf("the public pages of ann's tribes lack %q", want)
 			}

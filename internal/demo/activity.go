@@ -7,25 +7,23 @@ import (
 	"kith/actors/pb"
 )
 
-// Times of the town, at the normal pace.
+// These durations apply at Config.Pace 1.
 const (
 	// watchEvery is how often the town checks whether visitors are connected.
 	watchEvery = 5 * time.Second
 	// stayAwake is how long the town stays active after the last visitor has disconnected.
 	stayAwake = 3 * time.Minute
-	// rotateEvery is how often residents may connect or disconnect, and how often those who
-	// are disconnected check for new messages.
+	// rotateEvery is how often residents may connect or disconnect, and how often offline residents poll
+	// for new messages.
 	rotateEvery = 4 * time.Second
 	// Residents stay connected for a time between minStay and maxStay.
 	minStay, maxStay = time.Minute, 5 * time.Minute
-	// leaveAlone is how long the script sends nothing to a conversation after a message of a
-	// visitor.
+	// leaveAlone is how long scripted messages pause in a conversation after a visitor writes there.
 	leaveAlone = 40 * time.Second
-	// lively is how long the town keeps its pace when the visitors do nothing. They may be
+	// lively is how long visitors can be idle before the town slows down. Idle visitors may still be
 	// reading.
 	lively = 5 * time.Minute
-	// sayAgain is the time after which a conversation starts again, once all of its lines were
-	// sent.
+	// sayAgain is the delay before a conversation that has run out of lines replays them.
 	sayAgain = 24 * time.Hour
 )
 
@@ -65,18 +63,18 @@ func (t *Town) visitors() []string {
 	return ids
 }
 
-// sleep cancels all planned actions and disconnects everybody.
+// sleep cancels all scheduled actions and disconnects all residents.
 func (t *Town) sleep() {
 	t.awake = false
-	t.schedule.entries = nil // The caller adds itself again.
+	t.schedule.entries = nil // watch reschedules itself.
 	for _, c := range t.chats {
 		c.reply = nil
 	}
 	t.close()
 }
 
-// rotateOnline connects and disconnects residents. Those who are disconnected check over HTTP
-// whether a visitor has written to them, like a phone.
+// rotateOnline connects and disconnects residents at random. Offline residents poll over HTTP for messages
+// from visitors.
 func (t *Town) rotateOnline(ctx context.Context) error {
 	defer t.after(rotateEvery, t.rotateOnline)
 	for _, p := range t.Script.People {
@@ -87,7 +85,7 @@ func (t *Town) rotateOnline(ctx context.Context) error {
 		case connected && time.Now().After(until):
 			r.leave()
 		case connected:
-		case t.rng.IntN(100) == 0: // About one person in 30 seconds.
+		case t.rng.IntN(100) == 0: // About one resident connects every 30 seconds.
 			if _, err := t.connect(ctx, r); err != nil {
 				return err
 			}
@@ -100,10 +98,11 @@ func (t *Town) rotateOnline(ctx context.Context) error {
 	return nil
 }
 
-// polledDialogs is the number of conversations that such a check reads.
+// polledDialogs is the number of conversations that pollDialogs reads from each list.
 const polledDialogs = 3
 
-// pollDialogs looks for messages of visitors in the latest conversations and message requests of an offline resident.
+// pollDialogs checks an offline resident's latest conversations and message requests for unread messages
+// from visitors.
 func (t *Town) pollDialogs(ctx context.Context, p *resident) error {
 	for _, requests := range []bool{false, true} {
 		list := &pb.ListDialogsResponse{}
@@ -119,7 +118,7 @@ func (t *Town) pollDialogs(ctx context.Context, p *resident) error {
 	return nil
 }
 
-// startScene begins a random scene, in a conversation to which no visitor is writing.
+// startScene starts a random scene in a conversation where no visitor has written recently.
 func (t *Town) startScene(ctx context.Context) error {
 	var scenes []*chat // A conversation is listed once for each of its remaining scenes.
 	for _, c := range t.chats {
@@ -149,9 +148,9 @@ func (t *Town) startTyping(ctx context.Context, c *chat) error {
 	return t.call(ctx, l.By, "Typing.Type", &pb.TypeRequest{ConversationId: c.id}, &pb.TypeResponse{})
 }
 
-// continueScene sends the line, and begins the next line of the scene or the next scene. If the
-// visitors do nothing, the pauses become longer: after an hour they take eleven minutes. So a
-// visitor who leaves a page open for a long time does not get too many messages.
+// continueScene sends the current line and schedules the next line or scene. Pauses between scenes grow
+// while visitors are idle, reaching 11 minutes after an hour, so that a tab left open is not flooded with
+// messages.
 func (t *Town) continueScene(ctx context.Context, c *chat) error {
 	actions, err := t.sendLine(ctx, c)
 	c.last = time.Now()
@@ -166,15 +165,15 @@ func (t *Town) continueScene(ctx context.Context, c *chat) error {
 	return err
 }
 
-// typingTime returns how long it takes to type a text. Other users see for only six seconds
-// that somebody is typing, so the result is shorter than that.
+// typingTime returns how long a resident takes to type text. It stays under 6 seconds, when the typing
+// indicator expires.
 func typingTime(text string) time.Duration {
 	d := time.Second
 	for _, r := range text {
 		if r < 0x2E80 {
 			d += 40 * time.Millisecond
 		} else {
-			d += 150 * time.Millisecond // A Chinese character carries more information.
+			d += 150 * time.Millisecond // CJK characters take longer to type.
 		}
 	}
 	return min(d, 5500*time.Millisecond)

@@ -14,7 +14,8 @@ import (
 	"kith/gateway/client"
 )
 
-// scenes stand in a script for images that are uploaded as people upload theirs. Each is painted once, when it is first needed.
+// scenes maps the image names used in scripts to JPEG generators. Each image is rendered once, on first
+// use.
 var scenes = map[string]func() ([]byte, error){
 	"painted": landscape{[3]rgb{{46, 58, 120}, {222, 108, 124}, {255, 184, 108}}, rgb{104, 72, 116}, rgb{48, 42, 82}, rgb{18, 44, 84}, 0.95, 0.48, 0}.file(),
 	"dawn":    landscape{[3]rgb{{112, 146, 186}, {226, 196, 190}, {255, 222, 170}}, rgb{134, 146, 172}, rgb{78, 96, 124}, rgb{60, 96, 128}, 0.45, 0.44, 1.1}.file(),
@@ -26,12 +27,12 @@ var scenes = map[string]func() ([]byte, error){
 
 func requireScene(l line, name string) error {
 	if scenes[name] == nil {
-		return l.errorf("there is no scene %q in images.go", name)
+		return l.errorf("unknown scene %q; see images.go", name)
 	}
 	return nil
 }
 
-// upload paints an image, and uploads it for a resident.
+// upload renders a scene and uploads it as resident p.
 func (t *Town) upload(ctx context.Context, p *resident, scene string) (*pb.Media, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -45,16 +46,16 @@ func (t *Town) upload(ctx context.Context, p *resident, scene string) (*pb.Media
 	}
 	ref, err := client.Upload(ctx, t.HTTP, token, scene+".jpg", int64(len(file)), bytes.NewReader(file))
 	if err != nil {
-		return nil, fmt.Errorf("%s uploads an image: %w", p.ID, err)
+		return nil, fmt.Errorf("upload image as %s: %w", p.ID, err)
 	}
 	return &pb.Media{Ref: ref}, nil
 }
 
 // landscape is a generated image of the sun or moon over hills and the sea.
 type landscape struct {
-	sky               [3]rgb // from above
+	sky               [3]rgb // gradient, top to bottom
 	far, near, sea    rgb
-	sunX, sunY, hills float64 // hills is where the nearest one stands
+	sunX, sunY, hills float64 // hills is the x position of the nearest hill
 }
 
 func (l landscape) file() func() ([]byte, error) {
@@ -69,10 +70,10 @@ func (l landscape) file() func() ([]byte, error) {
 	})
 }
 
-// horizon is where the sea begins. Places are in heights of the image.
+// horizon is the y position where the sea starts. Coordinates are fractions of the image height.
 const horizon = 0.6
 
-// paintColumn paints the sky and the hills, and then their mirror image from what it has painted.
+// paintColumn draws one pixel column: the sky and hills, then their reflection in the sea.
 func (l landscape) paintColumn(img *image.RGBA, column int) {
 	const edge = photoHeight / 2 // Outlines are two pixels wide.
 	x := float64(column) / photoHeight
@@ -83,7 +84,7 @@ func (l landscape) paintColumn(img *image.RGBA, column int) {
 	for row := range photoHeight {
 		y := float64(row) / photoHeight
 		var c rgb
-		if depth := y - horizon; depth > 0 { // Waves grow towards the viewer.
+		if depth := y - horizon; depth > 0 { // Waves grow toward the viewer.
 			wave := math.Sin(70*math.Log(depth+0.06)+2*math.Sin(9*x+40*y)) * (0.004 + 0.12*depth)
 			c = above[int(min(horizon-0.8*depth+wave, horizon-0.002)*photoHeight)].mix(l.sea, 0.25+1.4*depth)
 		} else {
@@ -97,10 +98,10 @@ func (l landscape) paintColumn(img *image.RGBA, column int) {
 	}
 }
 
-// rgb is a colour with components from 0 to 255.
+// rgb is a color with components from 0 to 255.
 type rgb [3]float64
 
-// mix mixes in a share of another paint.
+// mix interpolates linearly from r to other. share is clamped to [0, 1].
 func (r rgb) mix(other rgb, share float64) rgb {
 	for i := range r {
 		r[i] += (other[i] - r[i]) * min(max(share, 0), 1)

@@ -13,24 +13,27 @@ import (
 	"kith/geo"
 )
 
-// The town is wherever its visitors are: when one of them shows themselves to people nearby, its residents and places appear
-// around them. It also plays the phones of everybody, because browsers cannot meet by Bluetooth.
+// The town follows its visitors: when a visitor turns on People Nearby, the residents and places move to
+// that area. The town also simulates every user's phone, because browsers cannot detect encounters over
+// Bluetooth.
 
 const (
-	// townKm is how far from the middle the residents go.
+	// townKm is the town's radius in kilometers.
 	townKm = 4
-	// On the server's clock, somebody goes elsewhere each moveEvery, and people meet each encounterEvery.
+	// moveEvery and encounterEvery are the intervals, in server time, between resident moves and between
+	// staged encounters.
 	moveEvery, encounterEvery = 15 * time.Minute, time.Hour
-	// besideMe is the signal of a phone at the same table, in dBm.
+	// besideMe is the Bluetooth signal strength of a phone at the same table, in dBm.
 	besideMe = -60
 )
 
-// onServer returns how long it takes at the normal pace until a time has passed on the server's clock.
+// onServer converts a duration on the server's clock to a delay for Town.after.
 func (t *Town) onServer(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * t.Pace / t.Clock)
 }
 
-// giveConsent gives a resident's consent to all that the server asks for, and says their interests.
+// giveConsent consents to every purpose on a resident's behalf and sets their interests. It skips
+// visitors.
 func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 	asked := &pb.ListConsentsResponse{}
 	if err := t.call(ctx, p.ID, "Consents.List", &pb.ListConsentsRequest{}, asked); err != nil || p.Visitor {
@@ -51,7 +54,8 @@ func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 	return nil
 }
 
-// follow moves the town to a visitor who is shown, unless one is shown in it.
+// follow moves the town to a visitor who is visible in People Nearby, unless a visible visitor is already
+// close to it.
 func (t *Town) follow(ctx context.Context) error {
 	defer t.after(rotateEvery, t.follow)
 	var far *geo.Point
@@ -87,7 +91,7 @@ func (t *Town) follow(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// shownMinutes is for how long residents show themselves.
+// shownMinutes is how long residents stay visible in People Nearby.
 const shownMinutes = 24 * 60
 
 func (t *Town) residents() (all []*resident) {
@@ -99,7 +103,7 @@ func (t *Town) residents() (all []*resident) {
 	return all
 }
 
-// randomPoint returns a point of the town. Most are near its middle.
+// randomPoint returns a random point in the town, biased toward the center.
 func (t *Town) randomPoint() geo.Point {
 	const kmPerDegree = 111
 	degrees := townKm * math.Pow(t.rng.Float64(), 2) / kmPerDegree
@@ -107,13 +111,14 @@ func (t *Town) randomPoint() geo.Point {
 	return geo.Point{Lat: t.center.Lat + degrees*north, Lng: t.center.Lng + degrees*east/math.Cos(t.center.Lat*math.Pi/180)}
 }
 
-// placeRandomly takes a resident to a spot, and returns the cell that their phone says there.
+// placeRandomly moves a resident to a random point and returns the cell that their phone reports.
 func (t *Town) placeRandomly(p *resident) string {
 	cell, _ := p.Move(geo.Fix{Point: t.randomPoint(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
 	return cell.String()
 }
 
-// moveResident has a resident go elsewhere. If their time is over, they show themselves again.
+// moveResident moves a random resident, and renews their visibility if more than half of its duration has
+// passed.
 func (t *Town) moveResident(ctx context.Context) error {
 	defer t.after(t.onServer(moveEvery), t.moveResident)
 	if t.center == nil {
@@ -130,12 +135,12 @@ func (t *Town) moveResident(ctx context.Context) error {
 	return t.callHTTP(ctx, p, "Nearby.Move", &pb.MoveNearbyRequest{Cell: t.placeRandomly(p)}, &pb.MoveNearbyResponse{})
 }
 
-// stageEncounter has the visitors sit at a table with a resident. Only the phones of those who want encounters take part.
-// Residents wave at all whom they have met.
+// stageEncounter simulates the visitors sitting at a table with one resident. Only users who have turned
+// on encounters take part. Residents wave at every visitor they have met.
 func (t *Town) stageEncounter(ctx context.Context) error {
 	defer t.after(t.onServer(encounterEvery), t.stageEncounter)
 	residents := t.residents()
-	host := residents[t.encounters/6%len(residents)] // The same one for six hours, or the visitors would soon have met everybody.
+	host := residents[t.encounters/6%len(residents)] // Rotate every 6 hours, so visitors do not meet everyone too soon.
 	t.encounters++
 	var table []*resident
 	for _, id := range append(t.visitors(), host.ID) {
@@ -155,14 +160,15 @@ func (t *Town) stageEncounter(ctx context.Context) error {
 	return errors.Join(exchangeSightings(table, t.Now()), t.reportWords(ctx, table))
 }
 
-// exchangeSightings lets each phone see each other one, a while ago and now.
+// exchangeSightings makes each pair of phones discover each other twice, far enough apart to count as an
+// encounter.
 func exchangeSightings(table []*resident, now time.Time) error {
 	for _, at := range []time.Time{now.Add(-phone.MinContactTime), now} {
 		for i, a := range table {
 			for _, b := range table[:i] {
 				radio := phone.SimulatedRadio(&b.Phone, phone.Sighting{Address: a.ID, Signal: besideMe, At: at})
 				if err := a.Discover(phone.Sighting{Address: b.ID, Signal: besideMe, At: at}, radio); err != nil {
-					return fmt.Errorf("the phone of %s meets that of %s: %w", a.ID, b.ID, err)
+					return fmt.Errorf("simulate encounter between %s and %s: %w", a.ID, b.ID, err)
 				}
 			}
 		}

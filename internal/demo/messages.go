@@ -13,14 +13,14 @@ import (
 	"kith/actors/pb"
 )
 
-// action is a call that a user makes.
+// action is an API call to make as the user named in by.
 type action struct {
 	by, method string
 	req, resp  proto.Message
 }
 
-// sendLine sends the next line of a conversation, and returns the calls that follow from it, such
-// as reactions. The line counts as sent even after an error, so that the town continues.
+// sendLine sends a conversation's next line and returns its follow-up calls, such as reactions. A line
+// that fails is skipped, so that an error cannot stall the script.
 func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 	i := c.next
 	l := &c.Lines[i]
@@ -51,11 +51,11 @@ func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.heard = max(c.heard, c.seqs[i]) // Residents do not answer scripted messages of visitors.
+	c.heard = max(c.heard, c.seqs[i]) // Keeps residents from replying to a visitor's scripted lines.
 	return c.actionsOf(l, c.seqs[i]), nil
 }
 
-// actionsOf returns the calls that follow from a line.
+// actionsOf returns a line's follow-up calls: edit, pin, votes, reactions and revoke.
 func (c *chat) actionsOf(l *Line, seq uint64) []action {
 	var actions []action
 	if l.Edit != "" {
@@ -81,7 +81,7 @@ func (c *chat) actionsOf(l *Line, seq uint64) []action {
 	return actions
 }
 
-// votes returns the votes in a poll: the numbers of the options, by user.
+// votes returns the 1-based poll options that each user votes for.
 func (l *Line) votes() map[string][]uint32 {
 	votes := map[string][]uint32{}
 	for i, o := range l.Options {
@@ -101,7 +101,7 @@ func (l *Line) severalVotes() bool {
 	return false
 }
 
-// lastOf returns the seq of a user's last message before a line.
+// lastOf returns the seq of user's last message before the given line, or 0 if there is none.
 func (c *chat) lastOf(user string, line int) uint64 {
 	for i := line - 1; i >= 0 && user != ""; i-- {
 		if c.Lines[i].By == user {
@@ -111,14 +111,14 @@ func (c *chat) lastOf(user string, line int) uint64 {
 	return 0
 }
 
-// The images of the script all have this size.
+// photoWidth and photoHeight are the size of every image in the script, in pixels.
 const photoWidth, photoHeight = 960, 640
 
-// contentOf returns the content of a message.
+// contentOf builds the message content for a line, uploading its photo if necessary.
 func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	if scenes[l.Photo] != nil {
 		media, err := t.upload(ctx, t.people[l.By], l.Photo)
-		if t.report(ctx, err); err != nil { // The server may take no files.
+		if t.report(ctx, err); err != nil { // Uploads may be disabled.
 			return pb.TextContent(l.Text)
 		}
 		return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: media, Caption: l.Text}}}
@@ -142,19 +142,19 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 
 var hashtag = regexp.MustCompile(`#\pL+`)
 
-// utf16Len returns the length of a text in UTF-16 code units, as clients count it.
+// utf16Len returns the length of text in UTF-16 code units, the unit of text entity offsets.
 func utf16Len(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
 
-// lineOf returns the index of the line that an event contains, or -1.
+// lineOf returns the index of the script line that produced e, or -1.
 func (c *chat) lineOf(e *pb.Event) int {
 	sent := messageOf(e)
 	if sent == nil {
 		return -1
 	}
 	text := sent.Content.GetText().GetText() + sent.Content.GetImage().GetCaption()
-	text, _, _ = strings.Cut(text, "\n") // A poll has its options below the question.
+	text, _, _ = strings.Cut(text, "\n") // Drop the options that follow a poll's question.
 	return slices.IndexFunc(c.Lines, func(l Line) bool {
-		by := e.By == l.By || e.By == "" // Posts in channels are not signed.
+		by := e.By == l.By || e.By == "" // Channel posts have no author.
 		return by && (text == l.Text || text != "" && text == l.Edit || sent.Revoked && l.Revoke)
 	})
 }
@@ -168,5 +168,5 @@ func messageOf(e *pb.Event) *pb.MessageSent {
 	return sent
 }
 
-// sentType is the type of the events that are messages.
+// sentType is the event type number of MessageSent.
 var sentType = proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number

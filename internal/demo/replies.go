@@ -18,10 +18,10 @@ type visitorMessage struct {
 	event        *pb.Event
 }
 
-// maxHeard limits the messages that wait to be processed. Further messages are not answered.
+// maxHeard is the capacity of Town.inbox. Messages that do not fit are dropped.
 const maxHeard = 256
 
-// listen passes on messages of visitors. It runs on the connection's goroutine.
+// listen queues messages from visitors in t.inbox. It runs on the connection's goroutine.
 func (t *Town) listen(p *resident, channel string, e *pb.Event) {
 	if e.Type != sentType || !t.isVisitor(e.By) || p.Visitor {
 		return
@@ -36,8 +36,8 @@ func (t *Town) listen(p *resident, channel string, e *pb.Event) {
 	}
 }
 
-// isVisitor reports whether a user is a visitor: somebody for whom the town does not send
-// messages. Users who are not in the script are visitors, too.
+// isVisitor reports whether user is a real person rather than a simulated resident. Any user missing from
+// the script is a visitor.
 func (t *Town) isVisitor(user string) bool {
 	p := t.people[user]
 	return user != "" && (p == nil || p.Visitor)
@@ -48,12 +48,12 @@ type replyJob struct {
 	by    *resident
 	seq   uint64
 	about []*topic
-	text  string // the answer
+	text  string // the reply to send
 }
 
-// handleMessage decides who answers a message, and lets some residents read it. Every member receives
-// the message, but it is processed only once. If the visitor sends another message before the
-// answer, only the latest message is answered.
+// handleMessage picks a resident to reply to a visitor's message, and a few others to read it. Every
+// member receives the message, so duplicates are ignored. A newer message from a visitor cancels the
+// pending reply.
 func (t *Town) handleMessage(h visitorMessage) {
 	c := t.chatOf(h.conversation)
 	sent := messageOf(h.event)
@@ -81,7 +81,7 @@ func (t *Town) handleMessage(h visitorMessage) {
 	}
 }
 
-// chatOf returns the conversation with this id. It may have been created by a visitor.
+// chatOf returns the chat with the given ID. It adds an unscripted chat if the ID is unknown.
 func (t *Town) chatOf(id uint64) *chat {
 	for _, c := range t.chats {
 		if c.id == id {
@@ -93,7 +93,6 @@ func (t *Town) chatOf(id uint64) *chat {
 	return c
 }
 
-// topicsOf returns the topics of a message.
 func (t *Town) topicsOf(content *pb.Content) []*topic {
 	var about string
 	switch content.GetType().(type) {
@@ -109,9 +108,9 @@ func (t *Town) topicsOf(content *pb.Content) []*topic {
 	return []*topic{t.Script.topic(about), t.Script.topic(aboutAnything)}
 }
 
-// addressed returns the resident who answers a message, or nil. That is the person whom it
-// mentions, names or replies to. In a group it is otherwise somebody who has answers about its
-// topic, or anybody. When visitors talk to each other, nobody interrupts them.
+// addressed returns the resident who should reply to a message. It prefers a resident whom the message
+// mentions, names or replies to, then one with answers on the topic, then a random one. It returns nil
+// when visitors are talking to each other.
 func (t *Town) addressed(c *chat, h visitorMessage, sent *pb.MessageSent) *resident {
 	if c.Chat == nil || c.Kind == "direct" {
 		return h.by
@@ -163,7 +162,7 @@ func (t *Town) residentMembers(c *chat) []*resident {
 	return members
 }
 
-// maxBystanders is the most residents who read a message in a group without answering it.
+// maxBystanders limits how many residents read a group message without replying.
 const maxBystanders = 3
 
 // bystanders returns connected residents who read a message but do not answer it.
@@ -178,7 +177,7 @@ func (t *Town) bystanders(c *chat, but *resident) []*resident {
 	return others[:min(len(others), maxBystanders)]
 }
 
-// readAndReact marks a message as read by a resident, who sometimes also reacts to it.
+// readAndReact marks a message as read by p, and adds a reaction half of the time.
 func (t *Town) readAndReact(ctx context.Context, c *chat, p *resident, e *replyJob) error {
 	read := &pb.MarkReadRequest{ConversationId: c.id, Seq: e.seq}
 	if err := t.call(ctx, p.ID, "Receipts.MarkRead", read, &pb.MarkReadResponse{}); err != nil || t.rng.IntN(2) == 0 {
@@ -193,7 +192,7 @@ func isPoll(sent *pb.MessageSent) bool {
 	return slices.ContainsFunc(sent.Content.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == "poll" })
 }
 
-// poll makes all residents of a conversation vote in a visitor's poll, one after the other.
+// poll schedules a vote in a visitor's poll for each resident in the conversation.
 func (t *Town) poll(c *chat, h visitorMessage) {
 	voters := []*resident{h.by}
 	if c.Chat != nil {
@@ -216,7 +215,8 @@ func (t *Town) vote(ctx context.Context, c *chat, p *resident, seq uint64) error
 	return t.call(ctx, p.ID, "Polls.Vote", vote, &pb.PollVoteResponse{})
 }
 
-// read marks a message as read by the resident who answers it, and shows that they are typing.
+// read marks the message as read by the replying resident, starts the typing indicator and schedules the
+// reply.
 func (t *Town) read(ctx context.Context, c *chat, e *replyJob) error {
 	if c.reply != e {
 		return nil // The visitor has sent another message.
@@ -229,7 +229,7 @@ func (t *Town) read(ctx context.Context, c *chat, e *replyJob) error {
 	return t.call(ctx, e.by.ID, "Typing.Type", &pb.TypeRequest{ConversationId: c.id}, &pb.TypeResponse{})
 }
 
-// pick returns a random line from those that were used least often.
+// pick returns one of the least used lines at random.
 func (t *Town) pick(lines []string) string {
 	least := slices.MinFunc(lines, func(a, b string) int { return t.said[a] - t.said[b] })
 	fresh := slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return t.said[l] > t.said[least] })
@@ -238,8 +238,8 @@ func (t *Town) pick(lines []string) string {
 	return line
 }
 
-// answer sends the answer. In a group it is a reply, because others may have sent messages in
-// the meantime.
+// answer sends the pending reply. In a group it quotes the visitor's message, because other messages may
+// have arrived since.
 func (t *Town) answer(ctx context.Context, c *chat, e *replyJob) error {
 	if c.reply != e {
 		return nil

@@ -22,7 +22,7 @@ func (s *schedule) add(at time.Time, do func(context.Context) error) {
 		if e.at.After(at) {
 			return 1
 		}
-		return -1 // Of entries with the same time, the one added first comes first.
+		return -1 // Entries with equal times keep their insertion order.
 	})
 	s.entries = slices.Insert(s.entries, i, entry{at, do})
 }

@@ -6,12 +6,11 @@ import (
 	"time"
 )
 
-// A Script is the text of a town: its people, their conversations and their answers. Read
-// reads it from files.
+// A Script defines a town's users, conversations and canned replies. Use Read to load one.
 type Script struct {
 	People []*Person
-	Chats  []*Chat // the list of chats begins in this order
-	Tribes []*Chat // their lines are posts
+	Chats  []*Chat // in the initial order of the chat list
+	Tribes []*Chat // each line is a post
 
 	topics  []*topic
 	answers map[string]answers // by language
@@ -22,33 +21,33 @@ type Person struct {
 	ID                               string
 	FirstName, LastName              string
 	Username, About, Image, Language string
-	Likes                            []string // their interests
-	Visitor                          bool     // a real person: the town does not send messages for them
+	Likes                            []string // interests
+	Visitor                          bool     // controlled by a real person, not simulated
 	answers                          answers
 }
 
-// answers are a person's possible answers, by topic.
+// answers maps a topic name to its canned replies.
 type answers map[string][]string
 
-// A topic is a subject that people recognize in messages.
+// A topic is a subject that residents recognize in messages.
 type topic struct {
 	name    string
-	emoji   string // the emoji for reactions to it
+	emoji   string // used to react to messages on this topic
 	phrases []phrase
 }
 
 // A Chat is a conversation with all of its messages.
 type Chat struct {
 	Kind  string // group, channel, direct or tribe
-	Name  string // of a group or a channel
+	Name  string // empty for a direct conversation
 	About string
-	With  []string // user ids; the first one creates it
-	Rules []string // of a tribe
-	Tags  []string // of a tribe
-	Cover string   // of a tribe: a scene
-	Place bool     // it is open, and on the map
+	With  []string // member IDs; the first is the creator
+	Rules []string // tribes only
+	Tags  []string // tribes only
+	Cover string   // tribes only; a key of scenes
+	Place bool     // open to anyone and shown on the map
 
-	Pinned, Muted, Archived []string // by whom
+	Pinned, Muted, Archived []string // IDs of the users with each setting
 	Drafts                  map[string]string
 	Scheduled               []Scheduled
 
@@ -63,31 +62,31 @@ type Scheduled struct {
 	After    time.Duration
 }
 
-// A Line is a message and the actions that follow from it.
+// A Line is a scripted message and its follow-up actions, such as edits and reactions.
 type Line struct {
 	By, Text  string
-	Scene     bool     // it begins a scene
-	Mentions  []string // user ids; the text has their first names after an @
-	Reply     string   // the user to whose last message it replies
+	Scene     bool     // true for the first line of a scene
+	Mentions  []string // IDs of the users who appear in Text as @FirstName
+	Reply     string   // ID of the user whose last message is quoted
 	Edit      string   // the new text after an edit
 	Revoke    bool
 	Pin       bool
-	Photo     string // the address of an image, or painted; Text is the caption
+	Photo     string // an image URL or a key of scenes; Text is the caption
 	Options   []Option
 	Reactions []Reaction
-	Comments  []Line  // on a post
-	Public    bool    // a post is for everybody
-	Images    []Line  // make a post an album, with Text as its title; each has a scene as its Photo
+	Comments  []Line  // posts only
+	Public    bool    // makes a post visible to everyone
+	Images    []Line  // makes a post an album titled Text; each Photo is a key of scenes
 	Meetup    *Meetup // makes a post a meetup, with Text as its title
 }
 
 // Meetup is an upcoming meetup.
 type Meetup struct {
 	Day            time.Weekday
-	Begins, Lasts  time.Duration // Begins is from midnight
-	Weeks, Seats   uint32        // 0: once, and no limit
+	Begins, Lasts  time.Duration // Begins is the time since midnight
+	Weeks, Seats   uint32        // zero means no recurrence and unlimited seats, respectively
 	About, Address string
-	Going          []string // in the order in which they answer
+	Going          []string // user IDs in RSVP order
 }
 
 // An Option is one of the choices in a poll.
@@ -105,7 +104,7 @@ type Reaction struct {
 //go:embed script
 var scriptFiles embed.FS
 
-// BuiltIn returns the script that is part of the program.
+// BuiltIn returns the script embedded in the binary.
 func BuiltIn() (*Script, error) {
 	files, err := fs.Sub(scriptFiles, "script")
 	if err != nil {

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// A block is a line without indentation, together with the indented lines below it. All files
-// of a script consist of blocks, empty lines, and comments, which begin with #.
+// A block is an unindented line and the indented lines below it. Script files consist of blocks, blank
+// lines and # comments.
 type block struct {
 	line
-	gap  bool // there is an empty line before it
+	gap  bool // preceded by a blank line
 	body []line
 }
 
@@ -20,22 +20,22 @@ type line struct {
 	place string // such as "people.txt:12"
 }
 
-// errorf returns an error that names the place of the line.
+// errorf returns an error prefixed with the file name and line number.
 func (l line) errorf(format string, args ...any) error {
 	return fmt.Errorf("%s: %w", l.place, fmt.Errorf(format, args...))
 }
 
-// cut splits a line of the form "key: value". The value is not empty.
+// cut splits a "key: value" line. It returns an error if either part is empty.
 func (l line) cut() (key, value string, err error) {
 	key, value, ok := strings.Cut(l.text, ":")
 	key, value = strings.TrimSpace(key), strings.TrimSpace(value)
 	if !ok || key == "" || value == "" {
-		return "", "", l.errorf("%q is not like \"key: value\"", l.text)
+		return "", "", l.errorf("invalid format %q; expected \"key: value\"", l.text)
 	}
 	return key, value, nil
 }
 
-// readBlocks reads a file.
+// readBlocks parses a script file into blocks. An empty file is an error.
 func readBlocks(files fs.FS, name string) ([]block, error) {
 	data, err := fs.ReadFile(files, name)
 	if err != nil {
@@ -53,7 +53,7 @@ func readBlocks(files fs.FS, name string) ([]block, error) {
 			blocks = append(blocks, block{line: l, gap: gap})
 			gap = false
 		case len(blocks) == 0:
-			return nil, l.errorf("an indented line belongs to the one above it, and there is none")
+			return nil, l.errorf("the first line must not be indented")
 		default:
 			last := &blocks[len(blocks)-1]
 			last.body = append(last.body, l)

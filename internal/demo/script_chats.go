@@ -9,37 +9,37 @@ import (
 	"unicode"
 )
 
-// everybody means all people who have not been named yet.
+// everybody is the keyword in a user list that expands to all users not yet listed.
 const everybody = "everybody"
 
-// readChat reads a file with a conversation. It begins with a description:
+// readChat parses a conversation file. The file starts with a header:
 //
-//	group: Sunday paddle 🛶           or "channel: NAME", "tribe: NAME", or "direct: mama ann"
-//	    with: priya chen ann          the members; the first one creates it
+//	group: Sunday paddle         or "channel: NAME", "tribe: NAME", "direct: mama ann"
+//	    with: priya chen ann     the members; the first is the creator
 //	    about: Every Sunday at 07:30.
-//	    pinned: ann                   the users who have pinned it; also muted, archived
-//	    place: yes                    anybody may join it, and it is on the map; a group hides its history
-//	    rule: Be kind.                of a tribe
-//	    tags: kayak, sea              of a tribe
-//	    cover: dawn                   of a tribe: a scene of images.go
+//	    pinned: ann              users who pinned the chat; likewise muted, archived
+//	    place: yes               open to anyone and on the map; hides a group's history
+//	    rule: Be kind.           tribes only
+//	    tags: kayak, sea         tribes only
+//	    cover: dawn              tribes only; a scene from images.go
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //
-// Then come the messages, each with the actions that follow from it:
+// The messages follow, each with optional actions:
 //
 //	priya: @ann can you bring the tow line?
-//	    reply: ann                    replies to ann's last message
-//	    👍: chen                      chen reacts with this emoji
+//	    reply: ann                     replies to ann's last message
+//	    👍: chen                       chen reacts with this emoji
 //	    edit: The new text after an edit.
 //	    pin: yes
 //	    revoke: yes
-//	    photo: /art/dawn.svg          the text is its caption; "photo: painted" uploads a sunset
-//	    option: Saturday (ann chen)   makes the message a poll; the names are of voters
-//	    comment: chen Me too!         on a post in a tribe; tribes.go has more for posts
+//	    photo: /art/dawn.svg           the text is the caption; "painted" uploads a sunset
+//	    option: Saturday (ann chen)    a poll option and its voters
+//	    comment: chen Me too!          posts only; see also readPostAction
 //
-// Messages below the line [unread] are unread for visitors. Messages below the line [later]
-// are not sent at the beginning, but gradually while a visitor is connected; there an empty
-// line begins a new scene. Nobody may send the same text twice in a conversation.
+// Messages after an [unread] line are unread for visitors. Messages after a [later] line are sent
+// gradually while a visitor is connected, in scenes separated by blank lines. A user must not send the
+// same text twice in a conversation.
 func (s *Script) readChat(files fs.FS, name string) (*Chat, error) {
 	blocks, err := readBlocks(files, name)
 	if err != nil {
@@ -70,12 +70,12 @@ func (s *Script) readChat(files fs.FS, name string) (*Chat, error) {
 		c.Unread = c.Later
 	}
 	if c.Unread > c.Later || c.Unread == 0 {
-		return nil, blocks[0].errorf("there must be messages before [unread] and [later], in this order")
+		return nil, blocks[0].errorf("[unread] must precede [later], and both must follow at least one message")
 	}
 	return c, nil
 }
 
-// open reads the first block of a file, which describes the conversation.
+// open parses the header block of a conversation file.
 func (s *Script) open(c *Chat, b block) (err error) {
 	if c.Kind, c.Name, err = b.cut(); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (s *Script) open(c *Chat, b block) (err error) {
 		}
 		c.Name = ""
 	default:
-		return b.errorf("%q is not a kind of conversation; it must be group, channel, tribe or direct", c.Kind)
+		return b.errorf("unknown conversation type %q; expected group, channel, tribe or direct", c.Kind)
 	}
 	for _, l := range b.body {
 		if err := s.readChatOption(c, l); err != nil {
@@ -96,12 +96,12 @@ func (s *Script) open(c *Chat, b block) (err error) {
 		}
 	}
 	if len(c.With) < 2 || c.Kind == "direct" && len(c.With) != 2 {
-		return b.errorf("a direct conversation needs two people, any other one at least two (\"with: mama ann\")")
+		return b.errorf("a direct conversation needs exactly two members, and other types need at least two (\"with: mama ann\")")
 	}
 	return nil
 }
 
-// readChatOption reads a line of the description.
+// readChatOption parses one indented line of the header.
 func (s *Script) readChatOption(c *Chat, l line) error {
 	key, value, err := l.cut()
 	if err != nil {
@@ -143,12 +143,12 @@ func (s *Script) readChatOption(c *Chat, l line) error {
 		}
 		c.Scheduled = append(c.Scheduled, Scheduled{By: parts[0], Text: parts[2], After: after})
 	default:
-		return l.errorf("there is no setting %q", key)
+		return l.errorf("unknown setting %q", key)
 	}
 	return err
 }
 
-// ids reads user ids that are separated by spaces.
+// ids parses a space-separated list of user IDs.
 func (s *Script) ids(l line, list string) ([]string, error) {
 	var ids []string
 	for id := range strings.FieldsSeq(list) {
@@ -160,9 +160,9 @@ func (s *Script) ids(l line, list string) ([]string, error) {
 				}
 			}
 		case s.person(id) == nil:
-			return nil, l.errorf("there is nobody with the user id %q in people.txt", id)
+			return nil, l.errorf("user %q is not defined in people.txt", id)
 		case slices.Contains(ids, id):
-			return nil, l.errorf("%s is named twice", id)
+			return nil, l.errorf("%s is listed twice", id)
 		default:
 			ids = append(ids, id)
 		}
@@ -170,7 +170,7 @@ func (s *Script) ids(l line, list string) ([]string, error) {
 	return ids, nil
 }
 
-// readLine reads a message.
+// readLine parses a message and its actions.
 func (s *Script) readLine(c *Chat, b block) (Line, error) {
 	by, text, err := b.cut()
 	if err != nil {
@@ -185,7 +185,7 @@ func (s *Script) readLine(c *Chat, b block) (Line, error) {
 	case later && s.person(by).Visitor:
 		return l, b.errorf("%s is a visitor: the script cannot send their messages below [later]", by)
 	case slices.ContainsFunc(c.Lines, func(o Line) bool { return o.By == by && o.Text == l.Text }):
-		return l, b.errorf("%s has already said this", by)
+		return l, b.errorf("%s already sent this text in this conversation", by)
 	}
 	for _, more := range b.body {
 		actors, err := s.readAction(c, &l, more)
@@ -194,15 +194,15 @@ func (s *Script) readLine(c *Chat, b block) (Line, error) {
 		}
 		for _, id := range actors {
 			if !slices.Contains(c.With, id) || later && s.person(id).Visitor {
-				return l, more.errorf("%s is not in this conversation, or a visitor below [later]", id)
+				return l, more.errorf("%s is not in this conversation, or is a visitor acting below [later]", id)
 			}
 		}
 	}
 	return l, nil
 }
 
-// readAction reads a line below a message, such as a reaction, and returns the users who perform
-// it.
+// readAction parses an indented line below a message, such as a reaction, and returns the users who
+// perform the action.
 func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err error) {
 	key, value, err := l.cut()
 	if err != nil {
@@ -211,7 +211,7 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 	switch key {
 	case "reply":
 		if !slices.ContainsFunc(c.Lines, func(o Line) bool { return o.By == value }) {
-			return nil, l.errorf("%s has not said anything yet", value)
+			return nil, l.errorf("%s has no earlier message to reply to", value)
 		}
 		to.Reply = value
 	case "edit":
@@ -237,7 +237,7 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 		case word && c.Kind == "tribe":
 			return s.readPostAction(to, l, key, value)
 		case word:
-			return nil, l.errorf("a message has no %q, and it is not an emoji", key)
+			return nil, l.errorf("%q is neither a message action nor an emoji", key)
 		}
 		actors, err = s.ids(l, value)
 		to.Reactions = append(to.Reactions, Reaction{Emoji: key, By: actors})
@@ -245,7 +245,7 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 	return actors, err
 }
 
-// mention replaces each user id after an @ by the first name, and returns the user ids.
+// mention replaces each @id in text with @FirstName, and returns the mentioned user IDs.
 func (s *Script) mention(text string) (string, []string) {
 	var mentioned []string
 	for _, p := range s.People {
@@ -257,16 +257,16 @@ func (s *Script) mention(text string) (string, []string) {
 	return text, mentioned
 }
 
-// check checks rules that involve several files.
+// check validates constraints that span several files.
 func (s *Script) check() error {
 	if s.mainGroup() == nil {
-		return errors.New("chats: one group must have everybody in it, and its first member must not be a visitor: people invite each other from this group")
+		return errors.New("chats: one group must contain all users so that they can invite each other, and its first member must not be a visitor")
 	}
 	return nil
 }
 
-// mainGroup returns the group of which everybody is a member. The person who creates it checks
-// for visitors.
+// mainGroup returns the group that contains all users, or nil. Its creator polls the visitors' presence,
+// so must be a resident.
 func (s *Script) mainGroup() *Chat {
 	for _, c := range s.Chats {
 		if c.Kind == "group" && len(c.With) == len(s.People) && !s.person(c.With[0]).Visitor {

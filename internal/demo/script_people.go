@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Read reads a script from people.txt, topics.txt, answers.txt and the files in chats.
-// The comments in these files describe their format. Errors name the file and the line.
+// Read loads a script from people.txt, topics.txt, answers.txt and the chats and tribes directories. The
+// first three document their own formats; see readChat for the rest. Errors include the file name and line
+// number.
 func Read(files fs.FS) (*Script, error) {
 	s := &Script{answers: map[string]answers{}}
 	if err := s.readTopics(files); err != nil {
@@ -20,7 +21,7 @@ func Read(files fs.FS) (*Script, error) {
 	if err := s.readPeople(files); err != nil {
 		return nil, err
 	}
-	names, err := fs.Glob(files, "*/*.txt") // In the folders chats and tribes.
+	names, err := fs.Glob(files, "*/*.txt") // Matches the chats and tribes directories.
 	if err != nil {
 		return nil, err
 	}
@@ -38,12 +39,12 @@ func Read(files fs.FS) (*Script, error) {
 	return s, s.check()
 }
 
-// The topics that are not recognized by their words.
+// These built-in topics are not matched by keyword.
 const (
 	aboutPhoto    = "photo"
 	aboutVoice    = "voice"
 	aboutFile     = "file"
-	aboutQuestion = "question" // everything with a question mark
+	aboutQuestion = "question" // any text with a question mark
 	aboutAnything = "anything"
 )
 
@@ -55,7 +56,7 @@ func (s *Script) readTopics(files fs.FS) error {
 	for _, b := range blocks {
 		name, emoji, ok := strings.Cut(b.text, " ")
 		if !ok || s.topic(name) != nil {
-			return b.errorf("a topic needs a name of its own and an emoji, as in \"food 😋\"")
+			return b.errorf("a topic needs a unique name and an emoji, as in \"food 😋\"")
 		}
 		t := &topic{name: name, emoji: strings.TrimSpace(emoji)}
 		for _, l := range b.body {
@@ -67,7 +68,7 @@ func (s *Script) readTopics(files fs.FS) error {
 	}
 	for _, name := range []string{aboutPhoto, aboutVoice, aboutFile, aboutQuestion, aboutAnything} {
 		if s.topic(name) == nil {
-			return fmt.Errorf("topics.txt: there is no topic %s", name)
+			return fmt.Errorf("topics.txt: required topic %s is missing", name)
 		}
 	}
 	return nil
@@ -94,7 +95,7 @@ func (s *Script) readAnswers(files fs.FS) error {
 			}
 		}
 		if a[aboutQuestion] == nil || a[aboutAnything] == nil {
-			return b.errorf("%s needs answers to %s and to %s", b.text, aboutQuestion, aboutAnything)
+			return b.errorf("language %s needs answers for the topics %s and %s", b.text, aboutQuestion, aboutAnything)
 		}
 		s.answers[b.text] = a
 	}
@@ -107,7 +108,7 @@ func (s *Script) addAnswer(to answers, l line) error {
 	case err != nil:
 		return err
 	case s.topic(topic) == nil:
-		return l.errorf("there is no topic %q in topics.txt", topic)
+		return l.errorf("topic %q is not defined in topics.txt", topic)
 	}
 	to[topic] = append(to[topic], text)
 	return nil
@@ -121,7 +122,7 @@ func (s *Script) readPeople(files fs.FS) error {
 	for _, b := range blocks {
 		id, name, ok := strings.Cut(b.text, " ")
 		if !ok || s.person(id) != nil {
-			return b.errorf("a person needs a user id of their own and a name, as in \"ann  Ann Orlova\"")
+			return b.errorf("a user needs a unique ID and a name, as in \"ann  Ann Orlova\"")
 		}
 		p := &Person{ID: id, answers: answers{}}
 		p.FirstName, p.LastName, _ = strings.Cut(strings.TrimSpace(name), " ")
@@ -138,7 +139,7 @@ func (s *Script) readPeople(files fs.FS) error {
 	return nil
 }
 
-// readPersonField reads a line about a person.
+// readPersonField parses one indented line of people.txt.
 func (s *Script) readPersonField(p *Person, l line) error {
 	key, value, err := l.cut()
 	if err != nil {
@@ -158,7 +159,7 @@ func (s *Script) readPersonField(p *Person, l line) error {
 	case "speaks":
 		p.Language = value
 		if s.answers[value] == nil {
-			return l.errorf("there are no answers in the language %q in answers.txt", value)
+			return l.errorf("language %q is not defined in answers.txt", value)
 		}
 	default:
 		return s.addAnswer(p.answers, l)

@@ -15,23 +15,23 @@ import (
 	"kith/gateway/client"
 )
 
-// A chat is a conversation on the server. One that a visitor has created has no script.
+// A chat is the runtime state of a conversation. Chat is nil if a visitor created the conversation.
 type chat struct {
 	*Chat
 	id    uint64
-	fresh bool      // it had no messages when the town was opened
-	seqs  []uint64  // of the messages, by line; 0 if it is not known
+	fresh bool      // had no scripted messages at startup
+	seqs  []uint64  // message seq of each line; 0 if unknown
 	next  int       // index of the next line to send
-	last  time.Time // time of the last line
+	last  time.Time // when the last line was sent
 
-	heard   uint64    // seq of the last message of a visitor that was processed
-	visitor string    // the visitor who sent the last message
-	visited time.Time // when
-	reply   *replyJob // the answer in preparation, or nil
+	heard   uint64    // seq of the last message handled
+	visitor string    // the visitor who wrote most recently
+	visited time.Time // when that visitor wrote
+	reply   *replyJob // the pending reply, or nil
 }
 
-// build creates everything that does not exist yet. It looks only at what the server has
-// stored, so it also completes a town that was interrupted.
+// build creates any missing profiles, conversations and messages. It is idempotent, so it also resumes an
+// interrupted setup.
 func (t *Town) build(ctx context.Context) error {
 	if err := forEachParallel(t.Script.People, func(p *Person) error { return errors.Join(t.createProfile(ctx, p), t.giveConsent(ctx, p)) }); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (t *Town) build(ctx context.Context) error {
 	if err := forEachParallel(t.tribes, func(c *chat) error { return t.createTribe(ctx, c) }); err != nil {
 		return err
 	}
-	// The list of chats begins with the latest message, so the first chat is built last.
+	// Chat lists are sorted newest first, so send each chat's final message in reverse script order.
 	for _, c := range slices.Backward(t.chats) {
 		if c.next >= c.Later || c.id == 0 {
 			continue
@@ -78,7 +78,7 @@ func (t *Town) build(ctx context.Context) error {
 	return nil
 }
 
-// maxRequestID is the length of the longest request id that the server accepts.
+// maxRequestID is the server's length limit for request IDs.
 const maxRequestID = 64
 
 // createProfile creates a person's profile, unless they have one.
@@ -97,11 +97,11 @@ func (t *Town) createProfile(ctx context.Context, p *Person) error {
 	return t.call(ctx, p.ID, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: p.Username}, &pb.ClaimNameResponse{})
 }
 
-// createChat creates a conversation, or finds the existing one with its messages. It adds the
-// members at once. If its founder has left it, its id stays 0.
+// createChat creates a conversation and adds its members, or finds the existing conversation and its
+// position in the script. c.id stays 0 if the creator has left.
 func (t *Town) createChat(ctx context.Context, c *chat) error {
 	if c.id != 0 {
-		return nil // The square is created before all others.
+		return nil // build has already created the main group.
 	}
 	var err error
 	request, founder := fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID], c.With[0]
@@ -128,7 +128,7 @@ func (t *Town) createChat(ctx context.Context, c *chat) error {
 	}
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Name() == entity.Conflict.String() {
-		c.id, err = t.find(ctx, founder, c.Name) // It was created more than a day ago.
+		c.id, err = t.find(ctx, founder, c.Name) // Created over a day ago, so the stored reply has expired.
 	}
 	if err != nil || c.id == 0 {
 		return err
@@ -155,7 +155,7 @@ func (t *Town) find(ctx context.Context, user, name string) (uint64, error) {
 	return 0, nil
 }
 
-// addMembers adds the members. They may invite each other, because all of them are in the square.
+// addMembers adds c's members. Invitations are allowed because all users share the main group.
 func (t *Town) addMembers(ctx context.Context, c *chat) error {
 	if c != t.mainGroup && c.Kind == "group" {
 		req := &pb.InviteRequest{ConversationId: c.id, UserIds: c.With[1:], Via: t.mainGroup.id}
@@ -194,8 +194,8 @@ func (t *Town) findProgress(ctx context.Context, c *chat) error {
 	}
 }
 
-// sendBacklog sends all lines before the given one at once, with everything that follows from
-// them.
+// sendBacklog sends the remaining lines up to, but excluding, index before, and runs their follow-up
+// actions without delay.
 func (t *Town) sendBacklog(ctx context.Context, c *chat, before int) error {
 	for c.next < before {
 		actions, err := t.sendLine(ctx, c)
@@ -211,10 +211,10 @@ func (t *Town) sendBacklog(ctx context.Context, c *chat, before int) error {
 	return nil
 }
 
-// forAYear is how long visitors have muted a conversation.
+// forAYear is the duration of a scripted mute.
 const forAYear = 365 * 24 * time.Hour
 
-// setUpDialogs marks messages as read, and sets the visitors' dialogs as the script says.
+// setUpDialogs applies the script's read markers, pins, mutes, archiving, drafts and scheduled messages.
 func (t *Town) setUpDialogs(ctx context.Context, c *chat) error {
 	var actions []action
 	for _, user := range c.With {

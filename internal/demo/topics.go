@@ -6,10 +6,10 @@ import (
 	"unicode"
 )
 
-// A phrase is a text by which a topic is recognized.
+// A phrase is a keyword pattern that identifies a topic.
 type phrase struct {
-	text     string // as plain returns it; without the space at its end, longer words match, too
-	whole    bool   // the message must contain nothing else
+	text     string // normalized; matches as a prefix if it has no trailing space
+	whole    bool   // must match the entire message
 	question bool
 }
 
@@ -30,7 +30,7 @@ func newPhrase(s string) phrase {
 	return p
 }
 
-// in reports whether a text contains the phrase. The text comes from plain.
+// in reports whether the phrase matches text, which must be normalized.
 func (p phrase) in(text string, question bool) bool {
 	switch {
 	case p.question && !question:
@@ -41,25 +41,24 @@ func (p phrase) in(text string, question bool) bool {
 	return strings.Contains(text, p.text)
 }
 
-// normalize returns a text in lower case, with exactly one space between its words, at its
-// beginning and at its end.
+// normalize lowercases text, drops punctuation and surrounds each word with single spaces.
 func normalize(text string) string {
 	text = strings.ReplaceAll(strings.ToLower(text), "ё", "е")
 	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsPunct(r) || unicode.IsSpace(r) })
 	return " " + strings.Join(words, " ") + " "
 }
 
-// isQuestion reports whether a text has a question mark, in any script.
+// isQuestion reports whether text contains an ASCII or full-width question mark.
 func isQuestion(text string) bool { return strings.ContainsAny(text, "?？") }
 
-// topicsOf returns the topics of a text, in the order of topics.txt. The last one is
-// general: aboutQuestion or aboutAnything.
+// topicsOf returns the topics that match text, in the order of topics.txt. The last is always a fallback:
+// aboutQuestion or aboutAnything.
 func (s *Script) topicsOf(text string) []*topic {
 	question, text := isQuestion(text), normalize(text)
 	var found []*topic
 	for _, t := range s.topics {
 		if t.name == aboutQuestion && question {
-			return append(found, t) // The remaining topics do not answer a question.
+			return append(found, t) // Replies for later topics would not suit a question.
 		}
 		if slices.ContainsFunc(t.phrases, func(p phrase) bool { return p.in(text, question) }) {
 			found = append(found, t)
@@ -68,8 +67,8 @@ func (s *Script) topicsOf(text string) []*topic {
 	return append(found, s.topic(aboutAnything))
 }
 
-// answersOf returns the possible answers of a person. Topics for which they have their own
-// answers come first, and the general one comes last.
+// answersOf returns p's candidate replies. It prefers specific topics to the fallback topic, and p's own
+// replies to the defaults for p's language.
 func (s *Script) answersOf(p *Person, about []*topic) []string {
 	special, general := about[:len(about)-1], about[len(about)-1:]
 	for _, topics := range [][]*topic{special, general} {
@@ -81,5 +80,5 @@ func (s *Script) answersOf(p *Person, about []*topic) []string {
 			}
 		}
 	}
-	panic("town: the language " + p.Language + " has no general answers") // readAnswers checks this.
+	panic("demo: no fallback answers for language " + p.Language) // readAnswers checks this.
 }

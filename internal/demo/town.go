@@ -1,6 +1,6 @@
-// Package demo simulates the residents of a small seaside town, who chat with each other and with
-// visitors. Their messages are text files in the script directory, and replies.go decides how they
-// answer. Residents are ordinary users: each has a connection and calls public methods.
+// Package demo simulates the residents of a small seaside town, who chat with each other and with real
+// users, called visitors. Their messages come from text files in the script directory, and replies.go
+// chooses their replies. Residents are ordinary users of the public API.
 package demo
 
 import (
@@ -23,27 +23,27 @@ import (
 
 // A Config configures a town.
 type Config struct {
-	// URL is the server's address for connections: see client.Config.
+	// URL is the server's URL for persistent connections. See client.Config.
 	URL string
-	// HTTP is its address for single requests, such as "http://127.0.0.1:8000".
+	// HTTP is the base URL of the server's HTTP API, such as "http://127.0.0.1:8000".
 	HTTP string
 	// Token issues a connect token for a user.
 	Token func(user string) (string, error)
-	// Script is the text of the town. Default: BuiltIn.
+	// Script defines the town's users and messages. Default: BuiltIn.
 	Script *Script
-	// Pace is the speed compared with the normal one. Default: 1.
+	// Pace is a speed multiplier for the residents' activity. Default: 1.
 	Pace float64
-	// Now is the server's time, and Clock how much faster than real time it runs. Default: this machine's, and 1.
+	// Now returns the server's time, and Clock is the speed of that clock relative to real time. Defaults:
+	// time.Now and 1.
 	Now   func() time.Time
 	Clock float64
-	// OnError receives errors of single people. The town continues. Optional.
+	// OnError, if set, is called when a resident's action fails. The town keeps running.
 	OnError func(error)
 }
 
-// callTimeout bounds one call.
 const callTimeout = 30 * time.Second
 
-// A Town is a running town. One goroutine, that of Live, makes all decisions.
+// A Town is a running demo. All scheduled actions execute on the goroutine that calls Run.
 type Town struct {
 	Config
 	rng       *rand.Rand
@@ -52,30 +52,31 @@ type Town struct {
 	tribes    []*chat
 	mainGroup *chat
 	schedule  schedule
-	inbox     chan visitorMessage // messages of visitors
+	inbox     chan visitorMessage
 
 	awake  bool
 	seen   time.Time      // when a visitor was last connected
-	active time.Time      // when a visitor last did something
-	said   map[string]int // how often each answer was given
+	active time.Time      // when a visitor was last active
+	said   map[string]int // use count of each canned reply
 
-	center     *geo.Point // nil: no visitor has shown themselves yet
+	center     *geo.Point // nil until a visitor turns on People Nearby
 	encounters int
 }
 
-// A resident is a person of the town, who may be connected or not.
+// A resident holds a scripted user's connection and simulated phone.
 type resident struct {
 	*Person
 	phone.Phone
 
-	mu     sync.Mutex // guards what is below, because people do several things at once while the town is built
+	mu     sync.Mutex // guards the fields below, because build makes concurrent calls
 	client *client.Client
 	token  string
-	issued time.Time // when they got the token
-	leaves time.Time // when they disconnect, unless they do something before then
+	issued time.Time // when token was issued
+	leaves time.Time // idle deadline of the connection
 }
 
-// Open creates what does not exist yet of the town, and returns when visitors can connect.
+// Open creates any of the script's users and conversations that are missing on the server. It returns when
+// the town is ready for visitors.
 func Open(ctx context.Context, cfg Config) (*Town, error) {
 	if cfg.Script == nil {
 		script, err := BuiltIn()
@@ -105,10 +106,10 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	return t, nil
 }
 
-// Run runs the town until ctx ends.
+// Run simulates the residents until ctx is canceled.
 func (t *Town) Run(ctx context.Context) {
 	defer t.close()
-	t.seen = time.Now() // The person who started the town will probably connect soon.
+	t.seen = time.Now() // Start awake, since a visitor is likely to connect soon.
 	t.after(0, t.watch)
 	for ctx.Err() == nil {
 		select {
@@ -121,33 +122,32 @@ func (t *Town) Run(ctx context.Context) {
 	}
 }
 
-// report passes an error on, unless it was caused by the end of the town.
+// report passes a non-nil error to OnError, unless the town is shutting down.
 func (t *Town) report(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
 		t.OnError(err)
 	}
 }
 
-// after adds an action to the schedule.
+// after schedules do to run after d, scaled by Pace.
 func (t *Town) after(d time.Duration, do func(context.Context) error) {
 	t.schedule.add(time.Now().Add(time.Duration(float64(d)/t.Pace)), do)
 }
 
-// since returns the time since at, measured at the pace of the town. For a zero time it
-// returns longAgo.
+// since returns the time elapsed since at, scaled by Pace and capped at longAgo.
 func (t *Town) since(at time.Time) time.Duration {
 	return time.Duration(min(float64(time.Since(at))*t.Pace, float64(longAgo)))
 }
 
 const longAgo = 1000 * time.Hour
 
-// randomDuration returns a random duration.
+// randomDuration returns a random duration in [least, most).
 func (t *Town) randomDuration(least, most time.Duration) time.Duration {
 	return least + time.Duration(t.rng.Int64N(int64(most-least)))
 }
 
-// call calls a method as a user, and connects them if necessary. After a connection error it
-// tries once more: requests that must not take effect twice have an id.
+// call calls a method as user, connecting first if necessary. It retries once after a connection error,
+// which is safe because non-idempotent requests carry a request ID.
 func (t *Town) call(ctx context.Context, user, method string, req, resp proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -166,10 +166,10 @@ func (t *Town) call(ctx context.Context, user, method string, req, resp proto.Me
 		}
 		t.people[user].leave()
 	}
-	return fmt.Errorf("%s calls %s: %w", user, method, err)
+	return fmt.Errorf("call %s as %s: %w", method, user, err)
 }
 
-// connect returns the connection of a person, and makes one if there is none.
+// connect returns p's connection, dialing if necessary, and resets its idle deadline.
 func (t *Town) connect(ctx context.Context, p *resident) (*client.Client, error) {
 	p.mu.Lock()
 	c := p.client
@@ -192,7 +192,7 @@ func (t *Town) connect(ctx context.Context, p *resident) (*client.Client, error)
 	return c, nil
 }
 
-// tokenAge is how long a token is used. Its validity is longer.
+// tokenAge is how long a token is cached. It must be shorter than the token's lifetime.
 const tokenAge = time.Hour
 
 func (t *Town) tokenOf(p *resident) (string, error) {
@@ -227,12 +227,12 @@ func (t *Town) callHTTP(ctx context.Context, p *resident, method string, req, re
 	}
 	reply, err := client.Post(ctx, t.HTTP, token, method, body)
 	if err != nil {
-		return fmt.Errorf("%s asks %s: %w", p.ID, method, err)
+		return fmt.Errorf("call %s as %s over HTTP: %w", method, p.ID, err)
 	}
 	return wire.UnmarshalJSON(reply, resp)
 }
 
-// leave disconnects a person.
+// leave closes the resident's connection, if any.
 func (p *resident) leave() {
 	p.mu.Lock()
 	c := p.client
@@ -243,14 +243,14 @@ func (p *resident) leave() {
 	}
 }
 
-// state returns whether a person is connected, and until when they stay connected.
+// state returns whether the resident is connected, and the connection's idle deadline.
 func (p *resident) state() (connected bool, until time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.client != nil, p.leaves
 }
 
-// close disconnects everybody.
+// close disconnects all residents.
 func (t *Town) close() {
 	for _, p := range t.people {
 		p.leave()

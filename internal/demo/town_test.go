@@ -26,23 +26,23 @@ func TestScript_BuiltInIsValid(t *testing.T) {
 
 func TestScript_ErrorsHaveFileAndLine(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
-		{"people.txt", "speaks: en", "speaks: fr", "people.txt:4: there are no answers in the language \"fr\""},
-		{"people.txt", "speaks: en", "speaks en", "people.txt:4: \"speaks en\" is not like"},
+		{"people.txt", "speaks: en", "speaks: fr", "people.txt:4: language \"fr\" is not defined"},
+		{"people.txt", "speaks: en", "speaks en", "people.txt:4: invalid format \"speaks en\""},
 		{"people.txt", "visitor: yes", "about: Sailor", "people.txt:1: ann needs either a language"},
-		{"topics.txt", "photo 😍\n", "", "topics.txt: there is no topic photo"},
-		{"answers.txt", "question:", "food:", "answers.txt:1: en needs answers to question"},
-		{"answers.txt", "question:", "fod:", "answers.txt:2: there is no topic \"fod\""},
-		{"chats/all.txt", "with: lev ann", "with: lev eve", "chats/all.txt:2: there is nobody with the user id \"eve\""},
-		{"chats/all.txt", "group", "room", "chats/all.txt:1: \"room\" is not a kind of conversation"},
-		{"chats/all.txt", "👋: ann", "wave: ann", "chats/all.txt:5: a message has no \"wave\""},
+		{"topics.txt", "photo 😍\n", "", "topics.txt: required topic photo is missing"},
+		{"answers.txt", "question:", "food:", "answers.txt:1: language en needs answers for the topics question"},
+		{"answers.txt", "question:", "fod:", "answers.txt:2: topic \"fod\" is not defined"},
+		{"chats/all.txt", "with: lev ann", "with: lev eve", "chats/all.txt:2: user \"eve\" is not defined"},
+		{"chats/all.txt", "group", "room", "chats/all.txt:1: unknown conversation type \"room\""},
+		{"chats/all.txt", "👋: ann", "wave: ann", "chats/all.txt:5: \"wave\" is neither a message action"},
 		{"chats/all.txt", "👋: ann", "comment: ann Hi!", "chats/all.txt:5: a comment needs a post in a tribe"},
-		{"chats/all.txt", "with: lev ann", "with: ann lev", "one group must have everybody in it"},
-		{"tribes/sea.txt", "dawn", "dusk", "tribes/sea.txt:3: there is no scene"},
-		{"tribes/sea.txt", "Sunday", "Someday", "tribes/sea.txt:6: \"Someday 07:30 1h\" is not like"},
-		{"tribes/sea.txt", "when: Sunday 07:30 1h", "public: yes", "tribes/sea.txt:7: a post has no \"seats\""},
+		{"chats/all.txt", "with: lev ann", "with: ann lev", "one group must contain all users"},
+		{"tribes/sea.txt", "dawn", "dusk", "tribes/sea.txt:3: unknown scene"},
+		{"tribes/sea.txt", "Sunday", "Someday", "tribes/sea.txt:6: invalid format \"Someday 07:30 1h\""},
+		{"tribes/sea.txt", "when: Sunday 07:30 1h", "public: yes", "tribes/sea.txt:7: post action \"seats\" is unknown"},
 		{"chats/pair.txt", "lev: Still", "ann: Still", "chats/pair.txt:5: ann is a visitor"},
-		{"chats/pair.txt", "Still there?", "Hi!", "chats/pair.txt:5: lev has already said this"},
-		{"chats/pair.txt", "lev: Hi!\n", "", "chats/pair.txt:1: there must be messages before"},
+		{"chats/pair.txt", "Still there?", "Hi!", "chats/pair.txt:5: lev already sent this text in this conversation"},
+		{"chats/pair.txt", "lev: Hi!\n", "", "chats/pair.txt:1: [unread] must precede [later], and both must follow"},
 	} {
 		files := fstest.MapFS{}
 		for name, text := range small {

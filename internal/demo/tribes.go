@@ -15,25 +15,26 @@ import (
 	"kith/geo"
 )
 
-// The tribes are at home by the harbour of Sai Kung, until the town moves to a visitor. Their meetups stay there.
+// harbour, in Sai Kung, is the location of all meetups. It is also the tribes' home until the town moves
+// to a visitor.
 var harbour = geo.Point{Lat: 22.381, Lng: 114.274}
 
 const (
 	harbourZone = "Asia/Hong_Kong"
-	// The resolutions of the home of a tribe, and of the area of a meetup.
+	// These are the H3 resolutions of a tribe's home and a meetup's area.
 	homeResolution, areaResolution = 6, 8
 )
 
-// readPostAction reads a line that only a post can have below it, and returns the users who act:
+// readPostAction parses an action that is valid only for posts, and returns the users who perform it:
 //
 //	public: yes
-//	image: chen dawn The first light    makes the post an album: who adds which scene, and the caption
-//	when: Sunday 07:30 4h                 makes it a meetup, on the next such day
-//	about: We go round the island.        the rest is for meetups, and follows "when"
+//	image: chen dawn First light    an album item: uploader, scene and caption
+//	when: Sunday 07:30 4h           makes the post a meetup on the next Sunday
+//	about: Around the island.       this key and those below must follow "when"
 //	address: The slipway
 //	weeks: 8
 //	seats: 3
-//	going: chen lev tomas dana            who answers, in this order
+//	going: chen lev tomas dana      attendees in RSVP order
 func (s *Script) readPostAction(to *Line, l line, key, value string) (actors []string, err error) {
 	switch m := to.Meetup; {
 	case key == "public":
@@ -57,7 +58,7 @@ func (s *Script) readPostAction(to *Line, l line, key, value string) (actors []s
 			return nil, l.errorf("%q is not a number", value)
 		}
 	default:
-		err = l.errorf("a post has no %q, or needs \"when\" before it", key)
+		err = l.errorf("post action %q is unknown or must follow \"when\"", key)
 	}
 	return nil, err
 }
@@ -72,7 +73,7 @@ func readWhen(l line, value string) (*Meetup, error) {
 			return &Meetup{Day: weekday, Begins: hour*time.Hour + minute*time.Minute, Lasts: length}, nil
 		}
 	}
-	return nil, l.errorf("%q is not like \"Sunday 07:30 4h\"", value)
+	return nil, l.errorf("invalid format %q; expected a value such as \"Sunday 07:30 4h\"", value)
 }
 
 func (l *Line) readers() *pb.Readers {
@@ -82,7 +83,8 @@ func (l *Line) readers() *pb.Readers {
 	return nil
 }
 
-// createTribe founds a tribe with all its posts and comments, unless that was done before. Residents write nothing there later.
+// createTribe creates a tribe with all its posts and comments, unless it already exists. Residents do not
+// post in tribes after setup.
 func (t *Town) createTribe(ctx context.Context, c *chat) error {
 	founder, made := c.With[0], &pb.CreateTribeResponse{}
 	err := t.call(ctx, founder, "Tribes.Create", &pb.CreateTribeRequest{
@@ -92,7 +94,7 @@ func (t *Town) createTribe(ctx context.Context, c *chat) error {
 	}, made)
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Name() == entity.Conflict.String() {
-		c.id, err = t.find(ctx, founder, c.Name) // It was founded more than a day ago.
+		c.id, err = t.find(ctx, founder, c.Name) // Created over a day ago, so the stored reply has expired.
 		return err
 	}
 	if err != nil {
@@ -103,7 +105,7 @@ func (t *Town) createTribe(ctx context.Context, c *chat) error {
 	if err := t.call(ctx, founder, "Posts.List", &pb.ListPostsRequest{ConversationId: c.id, Limit: 1}, there); err != nil || len(there.Posts) > 0 {
 		return err
 	}
-	t.report(ctx, t.cover(ctx, c)) // The server may take no files.
+	t.report(ctx, t.cover(ctx, c)) // Uploads may be disabled.
 	if err := t.addMembers(ctx, c); err != nil {
 		return err
 	}
@@ -153,7 +155,7 @@ func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) 
 	}
 	for _, p := range l.Images {
 		media, err := t.upload(ctx, t.people[p.By], p.Photo)
-		if t.report(ctx, err); err != nil { // The server may take no files.
+		if t.report(ctx, err); err != nil { // Uploads may be disabled.
 			break
 		}
 		item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: &pb.Image{Media: media, Caption: p.Text}}}
@@ -165,7 +167,7 @@ func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) 
 	return made.Seq, nil
 }
 
-// announce announces a meetup, and lets people answer for its first date.
+// announce creates a meetup and sends the scripted RSVPs for its first date.
 func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 	zone, err := time.LoadLocation(harbourZone)
 	if err != nil {
@@ -191,7 +193,8 @@ func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 	return made.Seq, err
 }
 
-// moveTribes takes the tribes along with the town, so that visitors find them by their own area.
+// moveTribes sets each tribe's home to the town's center, so that visitors find the tribes in their own
+// area.
 func (t *Town) moveTribes(ctx context.Context) (err error) {
 	home := geo.At(*t.center, homeResolution).String()
 	for _, c := range t.tribes {

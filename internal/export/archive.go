@@ -1,16 +1,16 @@
-// Package export writes a user's data export: a ZIP file with everything the server stores about
-// them, as HTML pages and as JSON.
+// Package export writes a user's data export: a ZIP file with everything the server stores about them, as
+// HTML pages and as JSON.
 //
-//	index.html, index.json          the chats, and what is stored about the person
-//	you/1.html, you/1.json, …       the rows about them, with the reason for which each is stored
-//	chats/17/1.html, …/1.json, …    the messages of a conversation, as they may read them now, and
-//	                                what is stored about them there
-//	files/1.html, files/1.json, …   the list of the files that they have uploaded
-//	files/yours/3-photo.jpg, …      these files
-//	files/received/4.ogg, …         those of others in direct conversations and groups, if they may fetch them
-//	manifest.json                   the other files with their sizes and checksums
+//	index.html, index.json        the table of contents
+//	you/1.html, you/1.json, …     the user's rows, each with the purpose for storing it
+//	chats/17/1.html, …/1.json, …  the messages that the user can currently read in a
+//	                              conversation, and its rows about the user
+//	files/1.html, files/1.json, … the list of the user's uploads
+//	files/yours/3-photo.jpg, …    the user's uploads
+//	files/received/4.ogg, …       accessible files received in direct conversations and groups
+//	manifest.json                 the size and checksum of every other file
 //
-// Nothing is stored on the server. A copy is made while it is downloaded, in pages of limited size.
+// An export is never stored on the server. It is generated page by page during the download.
 package export
 
 import (
@@ -24,36 +24,36 @@ import (
 	"kith/internal/legal"
 )
 
-// Format is the version of the files' structure.
+// Format is the version of the archive layout, recorded in manifest.json.
 const Format = 1
 
-// Languages are those in which the pages can be.
+// Languages lists the languages supported for the HTML pages.
 var Languages = []string{"en", "ru", "zh"}
 
-// A Source calls look with a View of the person's own entity, when it is their turn. Between two
-// calls nothing keeps the old rows of the store, however slowly somebody downloads. After an error
-// the archive ends, and cannot be opened.
+// A Source calls look with a View of the user's entity, and may block until the export's turn. No snapshot
+// is held between calls, so a slow download does not pin old data. An error aborts the export and leaves
+// an invalid ZIP file.
 type Source func(look func(v *entity.View)) error
 
-// An Archive is a copy that is written for a person.
+// An Archive describes one user's data export.
 type Archive struct {
 	Who      entity.Caller
 	Source   Source
-	Fetch    Fetch  // nil: the copy has no files
+	Fetch    Fetch  // if nil, uploaded files are omitted
 	Language string // one of Languages
 	At       time.Time
 }
 
-// Write writes the ZIP file.
+// Write streams the export as a ZIP file. If it returns an error, the output is incomplete.
 func (a Archive) Write(to io.Writer) error {
 	w := &writer{
 		Archive: a, say: legal.Translator(a.Language), files: newZipWriter(to, a),
 		names: map[string]string{}, titles: map[uint64]string{}, attached: map[string]attachment{},
 	}
-	if err := w.ownFiles(); err != nil { // First, so that messages find them.
+	if err := w.ownFiles(); err != nil { // Written first so that messages can link to them.
 		return err
 	}
-	w.you = w.newPager("you/", w.say("What is stored about you"))
+	w.you = w.newPager("you/", w.say("Account data"))
 	if err := w.rows(w.you, w.Who.Ref()); err != nil {
 		return err
 	}
@@ -69,24 +69,24 @@ func (a Archive) Write(to io.Writer) error {
 	return w.files.close()
 }
 
-// A writer is the state of one Write.
+// A writer holds the state of one call to Archive.Write.
 type writer struct {
 	Archive
-	say    func(english string) string // translates
+	say    func(english string) string // translates into Language
 	files  *zipWriter
-	names  map[string]string // of people, by user id; at most maxNames
-	titles map[uint64]string // of conversations
+	names  map[string]string // display names by user ID; limited by maxNames
+	titles map[uint64]string // by conversation ID
 	you    *pager
 	chats  []chat
 
-	attached map[string]attachment // the files in the copy, by ref; about 200 bytes for each
-	own      int                   // the number of the person's files
+	attached map[string]attachment // files already written, by ref; about 200 bytes each
+	own      int                   // number of files that the user uploaded
 }
 
-// tracesPage is the number of the person's rows that are read at once to find other entities.
+// tracesPage is the number of the user's rows scanned per batch to find related entities.
 const tracesPage = 1000
 
-// writeOtherEntities writes what other entities have about the person.
+// writeOtherEntities exports the user's data from conversations and other related entities.
 func (w *writer) writeOtherEntities() error {
 	done := map[entity.Ref]bool{}
 	for last, more := []byte(nil), true; more; {
@@ -113,12 +113,12 @@ func (w *writer) writeOtherEntities() error {
 	return nil
 }
 
-// index writes the first page.
+// index writes index.html and index.json.
 func (w *writer) index() error {
 	slices.SortFunc(w.chats, func(a, b chat) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.ID, b.ID)) })
 	m := w.head(w.say("Your data"), "")
-	m = m.raw(`<p class="lead">`).text(w.say("This is a copy of everything that the server stores about you.")).raw("</p>")
-	m = m.raw(`<p class="soft">`).text(w.say("Made on")).raw(" ").timestamp(w.At.UnixMilli()).raw(". ").text(w.say("All times are UTC.")).raw("</p>")
+	m = m.raw(`<p class="lead">`).text(w.say("This is a copy of all the data this server stores about you.")).raw("</p>")
+	m = m.raw(`<p class="soft">`).text(w.say("Exported on")).raw(" ").timestamp(w.At.UnixMilli()).raw(". ").text(w.say("All times are in UTC.")).raw("</p>")
 	m = m.raw("<h2>").text(w.say("Chats")).raw(`</h2><ul class="list">`)
 	for _, c := range w.chats {
 		m = m.raw(`<li><a href="chats/`).number(c.ID).raw(`/1.html"><b dir="auto">`).text(c.Title).raw(`</b><span class="soft">`)
@@ -132,15 +132,15 @@ func (w *writer) index() error {
 		m = m.raw("</ul><h2>").text(w.say("Files")).raw(`</h2><ul class="list"><li><a href="files/1.html"><b>`).text(w.say("Your files"))
 		m = m.raw(`</b><span class="soft">`).number(uint64(w.own)).raw("</span></a></li>")
 	}
-	m = m.raw("</ul><h2>").text(w.say("What is stored about you")).raw(`</h2><ul class="list">`)
+	m = m.raw("</ul><h2>").text(w.say("Account data")).raw(`</h2><ul class="list">`)
 	m = m.contents(w.you.sections)
-	m = m.raw(`</ul><footer>`).text(w.say("Beside each page is a file for programs, which ends with .json. The file manifest.json has the checksums of all files.")).raw("</footer>")
+	m = m.raw(`</ul><footer>`).text(w.say("Each page has a machine-readable .json file with the same name. Checksums for all files are in manifest.json.")).raw("</footer>")
 	return w.files.addHTMLAndJSON("index", m.end(), struct {
 		Chats []chat `json:"chats"`
 	}{w.chats})
 }
 
-// contents appends an item for each title, with a link to each section that has it.
+// contents appends a table of contents that groups the section links by title.
 func (m markup) contents(all []section) markup {
 	for i, first := range all {
 		same := func(s section) bool { return s.title == first.title }

@@ -171,7 +171,7 @@ func TestExport_IndexLinksEverySectionOnce(t *testing.T) {
 			t.Errorf("the index has %s %d times, want once, and a link to %s", found[2], n, found[1])
 		}
 	}
-	if n := strings.Count(files["you/1.html"], "<h2>Your list of conversations</h2>"); n < 2 {
+	if n := strings.Count(files["you/1.html"], "<h2>Your chat list</h2>"); n < 2 {
 		t.Errorf("%d sections share a title, want several", n)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"kith/actors/pb"
 )
 
-// A Fetch opens a file as a download by the person does. A refusal is an *entity.Error; reading fails
-// when the copy has to end.
+// A Fetch opens a file with the same access checks as a download by the user. It returns an *entity.Error
+// if the request is rejected. Reads from the file fail once the export is aborted.
 type Fetch func(place *pb.FilePlace) (*OpenFile, error)
 
 // OpenFile is an uploaded file that is open for reading.
@@ -24,27 +24,28 @@ type OpenFile struct {
 	io.ReadCloser
 	Kind pb.FileMetadata_Kind
 	Mime string
-	Name string // empty: the person may not know it
+	Name string // empty if hidden from the user
 }
 
-// ErrLost is what a Fetch or its file returns if the store works, and does not have all of a file. The copy says
-// so and goes on, because otherwise one lost file would keep somebody from their data for ever.
-var ErrLost = errors.New("the file is lost")
+// ErrLost is returned by a Fetch, or by a read from its file, when object storage is reachable but the
+// file is missing or incomplete. The export notes the loss and continues, so that one lost file cannot
+// block it forever.
+var ErrLost = errors.New("file is missing from storage")
 
-// An attachment is a file in the copy, or the reason why it is not there.
+// An attachment describes an exported file, or explains why the file was omitted.
 type attachment struct {
 	Ref    string `json:"ref"`
 	Name   string `json:"name,omitempty"`
 	Path   string `json:"path,omitempty"`
-	Absent string `json:"absent,omitempty"` // a sentence for people
+	Absent string `json:"absent,omitempty"` // translated reason for the omission
 
 	isImage bool
 }
 
-// ownPage is the number of the person's files that are listed at once.
+// ownPage is the page size for listing the user's uploads.
 const ownPage = 100
 
-// ownFiles writes all files that the person has uploaded, and the pages that list them.
+// ownFiles writes the user's uploads and the pages that list them.
 func (w *writer) ownFiles() error {
 	b := w.newPager("files/", w.say("Your files"))
 	for cursor, more := "", w.Fetch != nil; more; more = cursor != "" {
@@ -68,7 +69,7 @@ func (w *writer) ownFiles() error {
 
 func (pg *pager) ownFile(f *pb.FileItem) (err error) {
 	w := pg.w
-	a := attachment{Ref: f.Ref, Name: f.Name, Absent: w.say("The upload of this file is not complete.")}
+	a := attachment{Ref: f.Ref, Name: f.Name, Absent: w.say("This file hasn’t finished uploading.")}
 	if f.State != pb.OwnFile_UPLOADING {
 		a, err = w.attach("files/yours/", &pb.FilePlace{Ref: f.Ref})
 	}
@@ -85,7 +86,7 @@ func (pg *pager) ownFile(f *pb.FileItem) (err error) {
 	return nil
 }
 
-// attachments writes the files of a message that are not in the copy yet, and shows all of them in the page.
+// attachments adds a message's files to the page, and writes any that are not yet in the archive.
 func (pg *pager) attachments(seq uint64, content *pb.Content) error {
 	if pg.w.Fetch == nil {
 		return nil
@@ -104,10 +105,10 @@ func (pg *pager) attachments(seq uint64, content *pb.Content) error {
 	return nil
 }
 
-// received writes the file of a message, unless it has to stay where it is.
+// received exports a received file. It omits view-once photos and files from channels and pages.
 func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
-	if once { // Also in the minute in which their device may fetch it.
-		return attachment{Ref: place.Ref, Absent: w.say("This picture opens only once.")}, nil
+	if once { // Omitted even during the minute when the device can download it.
+		return attachment{Ref: place.Ref, Absent: w.say("View-once photos aren’t included in exports.")}, nil
 	}
 	var carried *pb.CheckAttachmentResponse
 	var refused error
@@ -119,13 +120,13 @@ func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 		return attachment{}, err
 	case refused != nil:
 		return w.absenceReason(place.Ref, refused)
-	case carried.Published: // They are not about the person, and can have any size.
-		return attachment{Ref: place.Ref, Name: carried.Name, Absent: w.say("The files of channels and pages are not in this copy.")}, nil
+	case carried.Published: // Published files are not the user's data, and their total size is unbounded.
+		return attachment{Ref: place.Ref, Name: carried.Name, Absent: w.say("Files from channels and pages aren’t included in exports.")}, nil
 	}
 	return w.attach("files/received/", place)
 }
 
-// attach writes a file into a folder.
+// attach copies a file into the given directory of the archive.
 func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err error) {
 	f, err := w.Fetch(place)
 	if err != nil {
@@ -134,19 +135,20 @@ func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err e
 	defer func() { err = errors.Join(err, f.Close()) }()
 	a = attachment{Ref: place.Ref, Name: f.Name, isImage: f.Kind == pb.FileMetadata_IMAGE}
 	a.Path = folder + fileName(len(w.attached)+1, f.Name, f.Mime)
-	if err = w.files.stream(a.Path, a.Ref, f); errors.Is(err, ErrLost) { // What was read cannot be taken out of the ZIP.
+	if err = w.files.stream(a.Path, a.Ref, f); errors.Is(err, ErrLost) { // The partial entry has already been streamed.
 		a, err = w.absenceReason(a.Ref, err)
 	}
 	w.attached[a.Ref] = a
 	return a, err
 }
 
-// absenceReason says why a file is not in the copy. It returns an error if it should be there.
+// absenceReason turns an expected fetch error into a placeholder that explains the missing file. It
+// returns any other error.
 func (w *writer) absenceReason(ref string, why error) (attachment, error) {
 	a, refused := attachment{Ref: ref}, &entity.Error{Code: entity.Internal}
 	switch errors.As(why, &refused); {
 	case errors.Is(why, ErrLost):
-		a.Absent = w.say("The server has lost this file.")
+		a.Absent = w.say("This file is missing from the server.")
 	case refused.Code == entity.Expired || refused.Code == entity.NotFound:
 		a.Absent = w.say("This file was deleted.")
 	case refused.Code == entity.Denied || refused.Code == entity.Conflict:
@@ -168,28 +170,28 @@ func (pg *pager) show(a attachment) {
 	address := pg.pathToRoot() + folder + url.PathEscape(name)
 	m := pg.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
 	if a.isImage {
-		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(pg.w.say("Picture")).raw(`">`)
+		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(pg.w.say("Photo")).raw(`">`)
 	} else {
 		m = m.text(name)
 	}
 	pg.html = m.raw("</a></p>")
 }
 
-// The limits of a file's name in bytes. Windows allows 260 characters for a whole path.
+// These limits keep file names well within the 260-character path limit on Windows.
 const (
 	maxStemBytes      = 80
 	maxExtensionBytes = 16
 )
 
-// extensions has one for each type that the server can tell by the bytes.
+// extensions maps each MIME type that the server detects to a file extension.
 var extensions = map[string]string{
 	"image/jpeg": ".jpg", "image/png": ".png", "image/gif": ".gif", "image/webp": ".webp",
 	"audio/wav": ".wav", "audio/flac": ".flac", "audio/ogg": ".ogg", "audio/mpeg": ".mp3", "audio/mp4": ".m4a", "audio/webm": ".webm",
 	"video/mp4": ".mp4", "video/quicktime": ".mov", "video/webm": ".webm",
 }
 
-// fileName returns a name that every system can save. The number makes it unique, and keeps it apart from
-// names such as CON. Only a document keeps the extension that somebody has given it.
+// fileName returns a file name that is valid on every OS. The number prefix makes it unique and avoids
+// reserved names such as CON. The uploader's extension is kept only if mime is not in extensions.
 func fileName(number int, name, mime string) string {
 	name = strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.Letter, unicode.Mark, unicode.Digit) || r == '.' || r == '-' {

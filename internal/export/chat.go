@@ -13,7 +13,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A chat is a conversation in the index.
+// A chat is a conversation's entry in the index.
 type chat struct {
 	ID       uint64 `json:"conversation_id"`
 	Title    string `json:"title"`
@@ -21,9 +21,8 @@ type chat struct {
 	At       int64  `json:"at,omitempty"` // time of the last message, in Unix milliseconds
 }
 
-// chat writes a conversation: its messages, and what is stored about the person there. The person
-// gets the messages by the same query as their clients, so they see nothing that they could not see
-// there.
+// chat exports a conversation's messages and its rows about the user. It reads messages with the same
+// query as clients do, so the same visibility rules apply.
 func (w *writer) chat(ref entity.Ref) error {
 	if err := w.loadTitle(ref.ID); err != nil {
 		return err
@@ -47,7 +46,7 @@ func (w *writer) chat(ref entity.Ref) error {
 			after = e.Seq
 			sent := &pb.MessageSent{}
 			if e.Type != messageSent || proto.Unmarshal(e.Body, sent) != nil {
-				continue // A range that the person may not see.
+				continue // Skip ranges hidden from the user.
 			}
 			if protected {
 				e = w.withhold(e, sent)
@@ -67,12 +66,12 @@ func (w *writer) chat(ref entity.Ref) error {
 	return b.close()
 }
 
-// describe returns the name of a group, a tribe or a room, as far as the person can see it. For those who run it, texts has
-// what it says about itself, which they may have written.
+// describe returns the name of a group, tribe or room, if the user can see it. For admins and owners it
+// also returns the description, rules, join question and announcement, since they may have written them.
 func describe(v *entity.View, id uint64) (name string, texts []string, err error) {
 	var room *pb.GetRoomResponse
 	var tribe *pb.GetTribeResponse
-	group, refused := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id}) // Each is refused if it is something else.
+	group, refused := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id}) // Fails for other conversation types.
 	switch {
 	case refused != nil && storageError(refused) == nil:
 		room, refused = entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: id})
@@ -85,7 +84,7 @@ func describe(v *entity.View, id uint64) (name string, texts []string, err error
 	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" }), storageError(refused)
 }
 
-// about begins the first page of a conversation with what that says about itself.
+// about writes the texts from describe at the top of a conversation's first page.
 func (pg *pager) about(id uint64) error {
 	var damaged error
 	err := pg.w.Source(func(v *entity.View) { _, pg.data.About, damaged = describe(v, id) })
@@ -99,7 +98,8 @@ func (pg *pager) about(id uint64) error {
 	return err
 }
 
-// history reads a page of a conversation. There is none if the person may not read it.
+// history returns the page of messages after the given seq, or nil if the user cannot read the
+// conversation.
 func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected bool, err error) {
 	var unread, unanswered error
 	err = w.Source(func(v *entity.View) {
@@ -115,7 +115,7 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 	return page, protected, cmp.Or(err, storageError(unread), unanswered)
 }
 
-// storageError returns the error of a query if it could not read its rows, and nil for a refusal.
+// storageError returns err if it reports damaged data, and nil otherwise.
 func storageError(err error) error {
 	if err != nil && entity.Public(err).Code == entity.Damaged {
 		return err
@@ -123,7 +123,8 @@ func storageError(err error) error {
 	return nil
 }
 
-// withhold leaves out what others wrote in a protected conversation, whose messages must stay there.
+// withhold strips quotes and other users' content from a message in a protected conversation, which
+// forbids copying.
 func (w *writer) withhold(e *pb.Event, sent *pb.MessageSent) *pb.Event {
 	sent.Replied, sent.RepliedBy = nil, ""
 	if e.By != w.Who.User {
@@ -131,7 +132,7 @@ func (w *writer) withhold(e *pb.Event, sent *pb.MessageSent) *pb.Event {
 	}
 	body, err := sent.MarshalVT()
 	if err != nil {
-		panic(err) // It was decoded a moment ago.
+		panic(err) // Unreachable: sent was just unmarshaled.
 	}
 	e = e.CloneVT()
 	e.Body = body
@@ -140,7 +141,7 @@ func (w *writer) withhold(e *pb.Event, sent *pb.MessageSent) *pb.Event {
 
 var messageSent = proto.GetExtension((&pb.MessageSent{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
 
-// authors returns the people whom messages name.
+// authors returns the user IDs of the senders, including those of quoted and forwarded messages.
 func authors(events []*pb.Event) (ids []string) {
 	for _, e := range events {
 		sent := &pb.MessageSent{}
@@ -189,7 +190,7 @@ func (pg *pager) message(e *pb.Event, sent *pb.MessageSent) error {
 	return err
 }
 
-// maxQuote is the length of the quoted part of a message, in characters.
+// maxQuote is the maximum length of a quote, in characters.
 const maxQuote = 200
 
 func cut(s string) string {
@@ -220,7 +221,7 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 	case *pb.Content_Text:
 		return t.Text.GetText()
 	case *pb.Content_Image:
-		return named("Picture", t.Image.GetCaption())
+		return named("Photo", t.Image.GetCaption())
 	case *pb.Content_Voice:
 		return named("Voice message")
 	case *pb.Content_Video:
@@ -242,7 +243,7 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 		if off := t.Location.GetAccuracyM(); off > 0 {
 			point += fmt.Sprintf(" ± %d m", off)
 		}
-		return named("Place", t.Location.GetName(), point)
+		return named("Location", t.Location.GetName(), point)
 	case *pb.Content_Live:
 		return named("Live location")
 	case *pb.Content_Contact:

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// markup is HTML that is being written. Everything that people have written goes through text.
+// markup is an HTML buffer. User content must be appended with the text method, which escapes it.
 type markup []byte
 
-// raw appends HTML, which must be a constant.
+// raw appends HTML without escaping. Never pass it user content.
 func (m markup) raw(html string) markup { return append(m, html...) }
 
-// text appends a text. It escapes everything that has a meaning in HTML, also within quotes, and
-// drops the control characters that are not allowed there.
+// text appends s, escaped for use in an element or a quoted attribute. It drops ASCII control characters
+// other than newline and tab.
 func (m markup) text(s string) markup {
 	from := 0
 	for i := range len(s) {
@@ -39,16 +39,16 @@ func (m markup) text(s string) markup {
 
 func (m markup) number(n uint64) markup { return strconv.AppendUint(m, n, 10) }
 
-// timestamp appends a time in Unix milliseconds.
+// timestamp appends at, given in Unix milliseconds, as a UTC date and time.
 func (m markup) timestamp(at int64) markup {
 	return time.UnixMilli(at).UTC().AppendFormat(m, "2006-01-02 15:04")
 }
 
-// head begins a page. up leads from its folder to the index; empty: this is the index.
+// head starts a page. up is the relative path to the archive root, and is empty for the index page.
 func (w *writer) head(title, up string) markup {
 	m := make(markup, 0, pageBytes/4).raw(`<!doctype html><html lang="`).text(w.Language).raw(`"><head><meta charset="utf-8">`)
 	m = m.raw(`<meta name="viewport" content="width=device-width,initial-scale=1">`)
-	// For some browsers no file on a disk is 'self'. Android opens them as content:.
+	// Some browsers do not treat local files as 'self', and Android opens them with the content: scheme.
 	m = m.raw(`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src 'self' file: content:">`)
 	m = m.raw("<title>").text(title).raw("</title><style>").raw(style).raw("</style></head><body>")
 	if up != "" {
@@ -57,11 +57,9 @@ func (w *writer) head(title, up string) markup {
 	return m.raw(`<h1 dir="auto">`).text(title).raw("</h1>")
 }
 
-// end ends a page.
 func (m markup) end() []byte { return m.raw("</body></html>\n") }
 
-// style is the look of all pages. It is in each of them, because some phones open a file of a ZIP
-// without the others.
+// style is inlined in every page, because some phones extract only the file being opened from a ZIP.
 const style = `:root{color-scheme:light dark;--page:light-dark(#fff,#151a19);--well:light-dark(#eef1f0,#222928);--line:light-dark(#e2e7e5,#28302e);` +
 	`--ink:light-dark(#15201d,#e8eeec);--soft:light-dark(#4c5a56,#a9b5b1);--accent:light-dark(#0b7268,#4fc3b3);--mine:light-dark(#dcf0ec,#143c37)}` +
 	`*{box-sizing:border-box;margin:0}body{max-width:44rem;margin:0 auto;padding:24px 16px 64px;background:var(--page);color:var(--ink);` +

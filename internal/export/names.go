@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// maxNames bounds the names in memory. 10,000 take about a megabyte. Then they are asked for again.
+	// maxNames is the size at which the name cache is cleared. 10,000 names use about 1 MB.
 	maxNames = 10_000
 
-	// namesPerBatch is the number of people whose names are requested at once. 50: even the smallest
-	// query_asks of a policy allows it.
+	// namesPerBatch is the number of users looked up per query. It fits within the lowest allowed
+	// query_asks policy limit.
 	namesPerBatch = 50
 )
 
-// loadNames learns the names of people as the person sees them.
+// loadNames caches the display names of the given users, as the exporting user sees them.
 func (w *writer) loadNames(ids ...string) error {
 	if len(w.names) > maxNames {
 		clear(w.names)
@@ -25,7 +25,7 @@ func (w *writer) loadNames(ids ...string) error {
 	var unknown []string
 	for _, id := range ids {
 		if _, known := w.names[id]; !known && id != "" {
-			w.names[id] = id // Whoever is gone is called by their id.
+			w.names[id] = id // Fallback for deleted users.
 			unknown = append(unknown, id)
 		}
 	}
@@ -33,7 +33,7 @@ func (w *writer) loadNames(ids ...string) error {
 		some := unknown[:min(len(unknown), namesPerBatch)]
 		unknown = unknown[len(some):]
 		err := w.Source(func(v *entity.View) {
-			found, _ := entity.Ask[*pb.GetPeopleResponse](v, &pb.GetPeopleRequest{UserIds: some}) // Without an answer they are called by their ids.
+			found, _ := entity.Ask[*pb.GetPeopleResponse](v, &pb.GetPeopleRequest{UserIds: some}) // On error, fall back to the IDs.
 			for _, p := range found.GetPeople() {
 				w.names[p.UserId] = nameOf(p)
 			}
@@ -45,7 +45,7 @@ func (w *writer) loadNames(ids ...string) error {
 	return nil
 }
 
-// nameOf returns the name that the person gave somebody, or what they call themselves.
+// nameOf returns p's saved contact name or, without one, the profile name. It falls back to the user ID.
 func nameOf(p *pb.PersonItem) string {
 	first, last := p.FirstName, p.LastName
 	if p.ContactName != nil {
@@ -57,10 +57,10 @@ func nameOf(p *pb.PersonItem) string {
 	return p.UserId
 }
 
-// name returns the name of somebody whom meet has learned.
+// name returns the display name cached by loadNames, or else the user ID.
 func (w *writer) name(id string) string {
 	if id == "" {
-		return w.say("Somebody")
+		return w.say("Unknown user")
 	}
 	if name := w.names[id]; name != "" {
 		return name
@@ -68,7 +68,7 @@ func (w *writer) name(id string) string {
 	return id
 }
 
-// loadTitle learns what the person's clients call a conversation.
+// loadTitle caches a conversation's title, as the user's clients show it.
 func (w *writer) loadTitle(id uint64) error {
 	if w.titles[id] != "" {
 		return nil
@@ -77,12 +77,12 @@ func (w *writer) loadTitle(id uint64) error {
 	err := w.Source(func(v *entity.View) {
 		dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 		if peer = dialog.GetPeer(); peer == "" {
-			now, _ := entity.Ask[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Refused if they never were a member.
+			now, _ := entity.Ask[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Fails if the user was never a member.
 			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
 			if now.GetInfo().GetType() == pb.Conversation_THREAD {
 				title = w.say("Comments on a post")
 			} else if dialog == nil && now == nil {
-				title, _, _ = describe(v, id) // If its chat is written, that reports damage.
+				title, _, _ = describe(v, id) // pager.about reports storage errors.
 			}
 		}
 	})
@@ -93,7 +93,7 @@ func (w *writer) loadTitle(id uint64) error {
 		title = w.name(peer)
 	}
 	if title == "" {
-		title = w.say("A chat that you have left")
+		title = w.say("A chat you left")
 	}
 	w.titles[id] = title
 	return err

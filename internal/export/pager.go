@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The limits of a page. A browser shows a page of 500 messages at once, also on an old phone.
+// These limits keep a page small enough to render instantly, even on an old phone.
 const (
 	pageItems = 500
 	pageBytes = 512 << 10
@@ -17,35 +17,35 @@ const (
 type pager struct {
 	w           *writer
 	path, title string
-	page        int // number of the current page, from 1; 0: there is none yet
-	items       int // in the current page
+	page        int // current page number; 0 before the first page
+	items       int // number of items on the current page
 	html        markup
 	data        pageData
-	day         string // of the last message in the page
+	day         string // date of the page's last message
 	sections    []section
-	open        bool // the last section is open in the current page
+	open        bool // a <section> element is open
 }
 
 // pageData is the JSON form of a page.
 type pageData struct {
 	ConversationID uint64            `json:"conversation_id,omitempty"`
-	About          []string          `json:"about,omitempty"`  // what a conversation that they run says about itself
+	About          []string          `json:"about,omitempty"`  // description, rules and similar texts; admins only
 	Events         []json.RawMessage `json:"events,omitempty"` // messages, as Messages.History returns them
 	Rows           []row             `json:"rows,omitempty"`
-	Files          []attachment      `json:"files,omitempty"` // of these messages, or the person's own
+	Files          []attachment      `json:"files,omitempty"` // the messages' attachments, or the user's uploads
 	bytes          int
 }
 
-// A row is a row about the person.
+// A row is the JSON form of an exported table row.
 type row struct {
 	Table   string            `json:"table"`
 	Place   string            `json:"place"`
-	Purpose string            `json:"purpose"` // for which it is stored
+	Purpose string            `json:"purpose"` // why the row is stored
 	Key     map[string]string `json:"key,omitempty"`
 	Row     json.RawMessage   `json:"row"`
 }
 
-// A section has the rows of a table.
+// A section is the table of contents entry for one table's rows.
 type section struct {
 	title, reason, anchor string
 	page                  int
@@ -53,7 +53,7 @@ type section struct {
 
 func (w *writer) newPager(path, title string) *pager { return &pager{w: w, path: path, title: title} }
 
-// nextPageIfFull begins a new page if the current one is full. Call it before an item is added.
+// nextPageIfFull starts a new page if the current one is full. Call it before adding each item.
 func (pg *pager) nextPageIfFull() error {
 	if pg.page > 0 && pg.items < pageItems && len(pg.html)+pg.data.bytes < pageBytes {
 		pg.items++
@@ -70,10 +70,10 @@ func (pg *pager) nextPageIfFull() error {
 	return nil
 }
 
-// pathToRoot leads from the folder of the pages to that of the index.
+// pathToRoot returns the relative path from the pager's directory to the archive root.
 func (pg *pager) pathToRoot() string { return strings.Repeat("../", strings.Count(pg.path, "/")) }
 
-// finish writes the current page. more means that another one follows.
+// finish writes the current page, with a link to the next page if more is true.
 func (pg *pager) finish(more bool) error {
 	pg.endSection()
 	m := pg.html.raw("<nav>")

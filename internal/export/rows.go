@@ -17,7 +17,7 @@ import (
 	"kith/internal/legal"
 )
 
-// rows adds what an entity has about the person to a pager.
+// rows adds an entity's rows about the user to b.
 func (w *writer) rows(b *pager, ref entity.Ref) error {
 	last := ""
 	for from, more := entity.Key(nil), true; more; more = from != nil {
@@ -48,7 +48,7 @@ func (w *writer) rows(b *pager, ref entity.Ref) error {
 	return nil
 }
 
-// begin begins the section of a table.
+// begin starts the section for r's table.
 func (pg *pager) begin(r entity.ExportedRow) {
 	pg.endSection()
 	title := capitalize(pg.w.say(legal.TitleOf(r.Place)))
@@ -89,17 +89,17 @@ func (pg *pager) row(r entity.ExportedRow) error {
 	}
 	pg.fields(r.Row.ProtoReflect())
 	if len(pg.html) == empty {
-		pg.html = pg.html[:before] // Only programs can read it.
+		pg.html = pg.html[:before] // No human-readable fields, so the row appears only in the JSON.
 		return nil
 	}
 	pg.html = pg.html.raw("</dl>")
 	return nil
 }
 
-// numbers are parts of keys that say nothing to people. They are in the JSON.
+// numbers lists the key parts that hold internal IDs. They appear only in the JSON.
 var numbers = []string{"hour", "small", "user", "seq", "room", "number", "id"}
 
-// prepare learns the names that a row needs.
+// prepare loads the user names and conversation titles needed to render r.
 func (w *writer) prepare(r entity.ExportedRow) error {
 	for _, p := range r.Key {
 		if id, err := strconv.ParseUint(p.Value, 10, entity.NumberBits); err == nil && p.Name == conversation {
@@ -111,10 +111,10 @@ func (w *writer) prepare(r entity.ExportedRow) error {
 	return w.loadNames(referencedUsers(r.Row.ProtoReflect())...)
 }
 
-// conversation is the name of a part of a key with the number of a conversation.
+// conversation is the name of the key part that holds a conversation ID.
 const conversation = "conversation"
 
-// keyValue returns a part of a key for people.
+// keyValue formats a key part for display.
 func (w *writer) keyValue(p entity.KeyPart) string {
 	switch p.Name {
 	case conversation:
@@ -127,8 +127,9 @@ func (w *writer) keyValue(p entity.KeyPart) string {
 	return p.Value
 }
 
-// saysMuch reports whether a field says something to people. Numbers without a sign are positions,
-// counts and numbers of entities; lists have numbers of options.
+// saysMuch reports whether a field is worth showing in the HTML. It excludes bytes and unsigned integers,
+// which hold positions, counters and entity IDs. Repeated uint32 fields are shown because they hold poll
+// choices.
 func saysMuch(f protoreflect.FieldDescriptor) bool {
 	switch f.Kind() {
 	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind, protoreflect.BytesKind:
@@ -139,7 +140,7 @@ func saysMuch(f protoreflect.FieldDescriptor) bool {
 	return true
 }
 
-// fields adds the fields of a message that say something to people.
+// fields adds the human-readable fields of m to the page.
 func (pg *pager) fields(m protoreflect.Message) {
 	all := m.Descriptor().Fields()
 	for i := range all.Len() {
@@ -170,12 +171,12 @@ func (pg *pager) fields(m protoreflect.Message) {
 	}
 }
 
-// isContent reports whether a field has the content of a message.
+// isContent reports whether f is of type pb.Content.
 func isContent(f protoreflect.FieldDescriptor) bool {
 	return f.Message() != nil && f.Message().FullName() == (&pb.Content{}).ProtoReflect().Descriptor().FullName()
 }
 
-// label returns the name of a field for people.
+// label returns the translated display name of a field.
 func (w *writer) label(name string) string {
 	return capitalize(w.say(strings.ReplaceAll(name, "_", " ")))
 }
@@ -185,17 +186,17 @@ func capitalize(words string) string {
 	return string(unicode.ToUpper(first)) + words[size:]
 }
 
-// seconds is more than any Unix time in seconds, and less than one in milliseconds.
+// seconds is the threshold below which a Unix timestamp is read as seconds rather than milliseconds.
 const seconds = 1e11
 
 // value appends the value of a field.
 func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.Value) markup {
 	switch f.Kind() {
 	case protoreflect.BoolKind:
-		return m.text(w.say("yes")) // Fields that are false are absent.
+		return m.text(w.say("yes")) // False fields are never rendered.
 	case protoreflect.Int64Kind:
 		if v.Int() < seconds {
-			return m.timestamp(v.Int() * 1000) // As in tokens.
+			return m.timestamp(v.Int() * 1000) // Token timestamps are in seconds.
 		}
 		return m.timestamp(v.Int())
 	case protoreflect.EnumKind:
@@ -204,7 +205,7 @@ func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.
 		}
 	case protoreflect.StringKind:
 		if isPerson(f) {
-			if v.String() != w.Who.User { // Their own id is stored about them, and not their name.
+			if v.String() != w.Who.User { // Show the user's own ID as stored.
 				return m.text(w.name(v.String()))
 			}
 		}
@@ -212,17 +213,17 @@ func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.
 	return m.text(v.String())
 }
 
-// enumLabel returns the name of a value of an enum for people.
+// enumLabel returns the translated display name of an enum value.
 func (w *writer) enumLabel(name string) string {
 	return w.say(strings.ToLower(strings.ReplaceAll(name, "_", " ")))
 }
 
-// isPerson reports whether a field has the id of a user.
+// isPerson reports whether f holds a user ID.
 func isPerson(f protoreflect.FieldDescriptor) bool {
 	return f.Kind() == protoreflect.StringKind && slices.Contains([]protoreflect.Name{"user_id", "peer", "by"}, f.Name())
 }
 
-// referencedUsers returns the people whom a row names.
+// referencedUsers returns the user IDs in a row's fields.
 func referencedUsers(m protoreflect.Message) (ids []string) {
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		if isPerson(f) && !f.IsList() {

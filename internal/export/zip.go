@@ -26,7 +26,7 @@ type manifest struct {
 	MadeAt   time.Time       `json:"made_at"`
 	UserID   string          `json:"user_id"`
 	Language string          `json:"language"`
-	Files    []manifestEntry `json:"files"` // About 200 bytes of memory for each.
+	Files    []manifestEntry `json:"files"` // about 200 bytes of memory per entry
 }
 
 // manifestEntry describes one file of the export.
@@ -34,26 +34,26 @@ type manifestEntry struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
-	Ref    string `json:"ref,omitempty"` // of a file that somebody has uploaded
+	Ref    string `json:"ref,omitempty"` // set for uploaded files
 
-	Damaged bool `json:"damaged,omitempty"` // It is only a part of that file, and may have wrong bytes.
+	Damaged bool `json:"damaged,omitempty"` // the file is incomplete and may be corrupt
 }
 
 func newZipWriter(to io.Writer, a Archive) *zipWriter {
 	z := zip.NewWriter(to)
 	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
-		return flate.NewWriter(w, flate.BestSpeed) // The default takes three times as long for a tenth less.
+		return flate.NewWriter(w, flate.BestSpeed) // The default level is 3 times slower and saves only 10%.
 	})
 	at := a.At.UTC().Truncate(time.Second)
 	return &zipWriter{zip: z, at: at, manifest: manifest{Format: Format, MadeAt: at, UserID: a.Who.User, Language: a.Language}}
 }
 
-// add writes a text.
+// add writes a compressed entry.
 func (z *zipWriter) add(path string, content []byte) error {
 	return z.write(manifestEntry{Path: path}, zip.Deflate, bytes.NewReader(content))
 }
 
-// stream writes an uploaded file as it is: most are compressed already.
+// stream writes an uploaded file without compression, since most uploads are already compressed.
 func (z *zipWriter) stream(path, ref string, content io.Reader) error {
 	return z.write(manifestEntry{Path: path, Ref: ref}, zip.Store, content)
 }
@@ -65,14 +65,14 @@ func (z *zipWriter) write(entry manifestEntry, method uint16, content io.Reader)
 		entry.Bytes, err = io.Copy(io.MultiWriter(w, sum), content)
 	}
 	if entry.Damaged = errors.Is(err, ErrLost); err != nil && !entry.Damaged {
-		return fmt.Errorf("write a file of the copy: %w", err) // Its name must not get into a log.
+		return fmt.Errorf("write export entry: %w", err) // Omit the file name to keep it out of logs.
 	}
 	entry.SHA256 = hex.EncodeToString(sum.Sum(nil))
 	z.manifest.Files = append(z.manifest.Files, entry)
 	return err
 }
 
-// addHTMLAndJSON writes a page and the file with the same data for programs.
+// addHTMLAndJSON writes page to path.html and data to path.json.
 func (z *zipWriter) addHTMLAndJSON(path string, page []byte, data any) error {
 	text, err := json.Marshal(data)
 	if err != nil {
@@ -84,7 +84,7 @@ func (z *zipWriter) addHTMLAndJSON(path string, page []byte, data any) error {
 	return z.add(path+".json", text)
 }
 
-// close writes the manifest and the end of the ZIP.
+// close writes the manifest and the ZIP central directory.
 func (z *zipWriter) close() error {
 	text, err := json.MarshalIndent(z.manifest, "", " ")
 	if err != nil {

@@ -18,26 +18,26 @@ import (
 	"kith/actors/policy"
 )
 
-// How long data is stored, as headings of the list.
+// These retention periods are the headings of the data inventory.
 const (
-	withAccount      = "As long as your account"
-	withConversation = "As long as the conversation"
-	withMessage      = "As long as the message"
-	forDays          = "For %d days at most"
-	afterUse         = "For %d days after the last use"
+	withAccount      = "While your account exists"
+	withConversation = "While the chat exists"
+	withMessage      = "While the message exists"
+	forDays          = "For up to %d days"
+	afterUse         = "For %d days after last use"
 )
 
-// messages is the place of messages in an export.
+// messages is the export path of the message log.
 const messages = "conversations/<id>/messages"
 
-// technical is the title of data that is in no export, because it only makes the server work.
+// technical is the title for internal bookkeeping data, which is not exported.
 const technical = "technical data"
 
 // inventoryItem describes a table that holds personal data.
 type inventoryItem struct{ retention, title, purpose string }
 
-// DataInventory returns the list of what the server stores about people, for what and for how long, in
-// Markdown. What is not translated is in English.
+// DataInventory returns a Markdown list of the personal data that the server stores and its purposes,
+// grouped by retention period. Missing translations fall back to English.
 func DataInventory(language string, pol *policy.Policy) string {
 	translate := Translator(language)
 	var out strings.Builder
@@ -58,7 +58,7 @@ func DataInventory(language string, pol *policy.Policy) string {
 	return strings.TrimSpace(out.String())
 }
 
-// describe returns the heading for a life such as "For 30 days at most".
+// describe returns the item's translated retention heading, such as "For up to 30 days".
 func (i inventoryItem) describe(translate func(string) string) string {
 	for _, heading := range []string{forDays, afterUse} {
 		days := 0
@@ -69,8 +69,8 @@ func (i inventoryItem) describe(translate func(string) string) string {
 	return translate(i.retention)
 }
 
-// personal returns the tables whose rows are exported or erased with a person, because these are about
-// them.
+// personal returns the tables that hold personal data, meaning that their rows are exported or are deleted
+// with an account.
 var personal = sync.OnceValue(func() (tables []*pb.Table) {
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		t, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
@@ -82,7 +82,7 @@ var personal = sync.OnceValue(func() (tables []*pb.Table) {
 	return tables
 })
 
-// inventoryItems returns what these tables store, in the order of the list.
+// inventoryItems returns the deduplicated inventory in display order.
 func inventoryItems(pol *policy.Policy) []inventoryItem {
 	all := map[inventoryItem]bool{}
 	for _, t := range personal() {
@@ -93,7 +93,7 @@ func inventoryItems(pol *policy.Policy) []inventoryItem {
 	})
 }
 
-// rank returns the place of a heading in the list. Data that is stored for some days comes last.
+// rank returns the sort position of a retention heading. Fixed periods sort last.
 func rank(life string) int {
 	headings := []string{withAccount, withConversation, withMessage}
 	if i := slices.Index(headings, life); i >= 0 {
@@ -102,7 +102,7 @@ func rank(life string) int {
 	return len(headings)
 }
 
-// RetentionOf says for how long the rows of a table are kept, in the words that people read.
+// RetentionOf returns a table's retention period in English, such as "For up to 30 days".
 func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 	const day = 24 * time.Hour
 	kept := time.Duration(0)
@@ -111,10 +111,10 @@ func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 	}
 	switch life := entity.MessageTTL.Of(pol); {
 	case t.Retention == pb.Table_FOR_A_TIME:
-		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Such rows are deleted together, a few hours later.
+		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Add a day, because the sweep can run hours after expiry.
 	case t.Export == messages && life != policy.Unlimited:
 		return fmt.Sprintf(forDays, (life+day-1)/day)
-	case t.Export == messages && t.Keep != "": // That time is for the changes in a log, not for its messages.
+	case t.Export == messages && t.Keep != "": // Keep applies to the log's change events, not its messages.
 		return withConversation
 	case kept != 0 && t.Export != "":
 		return fmt.Sprintf(afterUse, kept/day)
@@ -129,7 +129,8 @@ func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 	}
 }
 
-// TitleOf returns what data is called that has a place in the export.
+// TitleOf returns the untranslated title for a table's export path, or "technical data" if the path is
+// empty.
 func TitleOf(place string) string {
 	place = strings.TrimSuffix(place, "/<id>")
 	if place == "" {
@@ -138,8 +139,9 @@ func TitleOf(place string) string {
 	return strings.ReplaceAll(place[strings.LastIndexByte(place, '/')+1:], "_", " ")
 }
 
-// Translator returns a function that translates the words in which people read about their data. The
-// files in the folder words have a line for each: the English words, " = ", and the translation.
+// Translator returns a function that translates the server's user-facing text, and returns unknown text
+// unchanged. It reads words/<language>.txt, whose lines have the form "English = translation". The English
+// file maps table, field and enum names to display labels.
 func Translator(language string) func(string) string {
 	file, err := own.ReadFile("words/" + language + ".txt")
 	words := map[string]string{}

@@ -1,14 +1,14 @@
-// Package legal loads the terms that users accept before using a server. The default terms are in
-// the kith directory. An operator can supply a directory per tenant, with the same layout:
+// Package legal loads the terms that users accept before using a server. The default terms are in the kith
+// directory. An operator can supply a directory per tenant, with the same layout:
 //
-//	1/version.toml   from = 2027-01-01    the day from which the version applies
-//	                 material = true      people who have accepted an earlier version accept it again
-//	1/en.md          the text in English; at least one language is needed
-//	1/ru.md          the same in Russian
-//	2/…              the next version; earlier ones stay, so that people can see what has changed
+//	1/version.toml  from = 2027-01-01  the effective date
+//	                material = true    users who accepted an earlier version must accept again
+//	1/en.md         the English text; at least one language is required
+//	1/ru.md         the Russian text
+//	2/…             the next version; keep earlier ones so that users can see what changed
 //
-// In a text, the line {{stored}} stands for the list of what the server stores about people. It is
-// made from the declarations of the tables, so it is always complete.
+// The placeholder {{stored}} expands to the list of personal data that the server stores. The list is
+// generated from the table declarations, so it is always complete.
 package legal
 
 import (
@@ -32,17 +32,17 @@ import (
 var own embed.FS
 
 const (
-	// maxTextBytes bounds a text, so that a reply with it and its changes fits into a frame.
+	// maxTextBytes ensures that a response containing a text and its diff fits in one frame.
 	maxTextBytes = 48 << 10
-	// maxParagraphs bounds the paragraphs of a text, because comparing two versions takes time and
-	// memory for each pair.
+	// maxParagraphs limits the paragraphs per text, because diffing two versions takes quadratic time and
+	// memory.
 	maxParagraphs = 300
-	// maxVersions bounds the versions of a folder. All texts are in memory.
+	// maxVersions limits the number of versions, because all texts are held in memory.
 	maxVersions = 100
 )
 
-// Load returns the terms in a folder, or Kith's own if folder is empty. Policy is that of the
-// tenant: it says how long some data is stored.
+// Load reads the terms from the directory folder, or returns the default terms if folder is "". The
+// tenant's policy, pol, supplies the retention periods for {{stored}}.
 func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 	files, err := fs.Sub(own, "kith")
 	if folder != "" {
@@ -70,12 +70,12 @@ func read(files fs.FS, pol *policy.Policy) (*policy.Terms, error) {
 			return nil, err
 		}
 		if version.Number = uint32(n); n > 1 && !version.From.After(terms[n-2].From) {
-			return nil, fmt.Errorf("version %d must apply later than version %d", n, n-1)
+			return nil, fmt.Errorf("version %d must take effect after version %d", n, n-1)
 		}
 		terms = append(terms, version)
 	}
 	if len(terms) == 0 || len(terms) > maxVersions {
-		return nil, fmt.Errorf("it has %d versions; it needs the folders 1, 2 and so on, at most %d", len(terms), maxVersions)
+		return nil, fmt.Errorf("found %d versions; expected 1 to %d directories named 1, 2 and so on", len(terms), maxVersions)
 	}
 	return &terms, nil
 }
@@ -90,7 +90,7 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 		Material bool           `toml:"material"`
 	}
 	if err := toml.NewDecoder(strings.NewReader(string(about))).DisallowUnknownFields().Decode(&says); err != nil || says.From == (toml.LocalDate{}) {
-		return v, fmt.Errorf("%s/version.toml needs from = 2027-01-01, and can have material = true (%w)", folder, err)
+		return v, fmt.Errorf("%s/version.toml needs from = YYYY-MM-DD; the only other allowed key is material (%w)", folder, err)
 	}
 	v.From, v.Material = says.From.AsTime(time.UTC), says.Material
 	names, err := fs.Glob(files, path.Join(folder, "*.md"))
@@ -105,14 +105,14 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 		language := strings.TrimSuffix(path.Base(name), ".md")
 		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", DataInventory(language, pol)))
 		if len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
-			return v, fmt.Errorf("%s is too long: a text can have %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
+			return v, fmt.Errorf("%s is too long: the limit is %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
 		}
 		v.Texts = append(v.Texts, policy.TermsText{Language: language, Text: whole})
 	}
 	if len(v.Texts) == 0 {
-		return v, fmt.Errorf("%s has no text, such as en.md", folder)
+		return v, fmt.Errorf("%s has no text; add a file such as en.md", folder)
 	}
-	slices.SortStableFunc(v.Texts, func(a, b policy.TermsText) int { // English is for all others.
+	slices.SortStableFunc(v.Texts, func(a, b policy.TermsText) int { // English sorts first because it is the fallback.
 		return first(a.Language) - first(b.Language)
 	})
 	return v, nil

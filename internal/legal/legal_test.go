@@ -71,20 +71,20 @@ func TestDataInventory_ListsStoredData(t *testing.T) {
 	entity.RequestWindow.Set(p, 5*24*time.Hour)
 	list := DataInventory("en", p)
 	for _, want := range []string{
-		"**As long as your account**", "- your profile: ", "to show others who the user is",
-		"**As long as the message**", "**For 6 days at most**\n\n- technical data: to answer a retried request",
+		"**While your account exists**", "- your profile: ", "to show your profile to other people",
+		"**While the message exists**", "**For up to 6 days**\n\n- technical data: to return the original result",
 	} {
 		if !strings.Contains(list, want) {
 			t.Errorf("the list has no %q:\n%s", want, list)
 		}
 	}
 	easemob, _ := policy.Profile("easemob")
-	for _, want := range []string{"**For 180 days at most**\n\n- messages: ", "**For 365 days after the last use**\n\n- your devices: "} {
+	for _, want := range []string{"**For up to 180 days**\n\n- messages: ", "**For 365 days after last use**\n\n- your devices: "} {
 		if list := DataInventory("en", &easemob); !strings.Contains(list, want) {
 			t.Errorf("the list of easemob has no %q:\n%s", want, list)
 		}
 	}
-	if strings.Contains(list, "to number tells") {
+	if strings.Contains(list, "to number commands sent between entities") {
 		t.Error("the list has data that is about nobody")
 	}
 }
@@ -97,12 +97,12 @@ func TestLoad_OperatorDirectory(t *testing.T) {
 		want  string // in the error; empty: it is valid
 	}{
 		{"two versions", map[string]string{"1/version.toml": from, "1/de.md": "Hallo", "2/version.toml": "from = 2027-02-01\nmaterial = true", "2/de.md": "Hallo!"}, ""},
-		{"nothing", nil, "it has 0 versions"},
+		{"nothing", nil, "found 0 versions"},
 		{"no text", map[string]string{"1/version.toml": from}, "1 has no text"},
 		{"no date", map[string]string{"1/version.toml": "material = true", "1/en.md": "a"}, "needs from"},
 		{"a typing error", map[string]string{"1/version.toml": from + "materiel = true", "1/en.md": "a"}, "needs from"},
 		{"no version file", map[string]string{"1/en.md": "a"}, "version.toml"},
-		{"an earlier second version", map[string]string{"1/version.toml": from, "1/en.md": "a", "2/version.toml": from, "2/en.md": "b"}, "must apply later"},
+		{"an earlier second version", map[string]string{"1/version.toml": from, "1/en.md": "a", "2/version.toml": from, "2/en.md": "b"}, "must take effect after"},
 		{"a book", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a", maxTextBytes+1)}, "too long"},
 		{"many paragraphs", map[string]string{"1/version.toml": from, "1/en.md": strings.Repeat("a\n\n", maxParagraphs+1)}, "too long"},
 	} {
@@ -129,7 +129,7 @@ func TestLoad_OperatorDirectory(t *testing.T) {
 func TestDataInventory_PromisesNoDeletionOfRetainedMessages(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
-	for life, want := range map[time.Duration]string{policy.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
+	for life, want := range map[time.Duration]string{policy.Unlimited: "While the chat exists", 72 * time.Hour: "For up to 3 days"} {
 		if entity.MessageTTL.Set(&pol, life); RetentionOf(log, &pol) != want {
 			t.Errorf("messages live %v: %q, want %q", life, RetentionOf(log, &pol), want)
 		}

@@ -12,7 +12,7 @@ import (
 
 // These tests follow notices from what causes them to the phone of bob.
 
-const mentioned, moved = "Paddlers|You were mentioned", "Paddlers|An event has a new time or place"
+const mentioned, moved = "Paddlers|You were mentioned", "Paddlers|Event time or location changed"
 
 func (p *pushFixture) mute(id uint64) {
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", id, p.Now().AddDate(1, 0, 0).UnixMilli())
@@ -156,7 +156,7 @@ func TestNotices_ReschedulingIsThrottled(t *testing.T) {
 	p.want("days later, and he has never looked", moved)
 	p.run("ann", "Meetups.Cancel", "conversation_id: %d seq: %d", tribe, seq)
 	p.WaitAndSettle(time.Second)
-	p.want("called off", "Paddlers|An event was called off")
+	p.want("called off", "Paddlers|Event canceled")
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq).(*pb.OpenThreadResponse).ConversationId
 	p.say("ann", thread, "@bob what a pity")
 	p.want("a mention there", mentioned)
@@ -174,7 +174,7 @@ func TestNotices_MembersLearnOfDissolution(t *testing.T) {
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 	p.WaitAndSettle(time.Second)
-	if p.want("dissolved", "Paddlers|A tribe of yours was dissolved"); !isOff() {
+	if p.want("dissolved", "Paddlers|One of your tribes was deleted"); !isOff() {
 		t.Error("a meetup after the end of its tribe is still on")
 	}
 	p.run("ann", "Tribes.Restore", "conversation_id: %d", tribe)
@@ -184,9 +184,9 @@ func TestNotices_MembersLearnOfDissolution(t *testing.T) {
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 	p.WaitAndSettle(2 * time.Hour)
-	p.want("dissolved again", "Paddlers|A tribe of yours was dissolved")
+	p.want("dissolved again", "Paddlers|One of your tribes was deleted")
 	p.WaitAndSettle(7*24*time.Hour - time.Hour)
-	p.want("at its end", "|An event was called off")
+	p.want("at its end", "|Event canceled")
 }
 
 func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
@@ -196,7 +196,7 @@ func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
 	for _, who := range []string{"ann", "cat"} {
 		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
 	}
-	p.want("two ask", "Paddlers|Somebody asks to join")
+	p.want("two ask", "Paddlers|New join request")
 	for _, who := range []string{"ann", "cat"} {
 		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
 	}
@@ -204,7 +204,7 @@ func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
 	p.want("a report about himself")
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "ann" reason: SPAM`, tribe)
-	p.want("a report", "Paddlers|A report waits for you")
+	p.want("a report", "Paddlers|New report to review")
 }
 
 func TestNotices_PushHasNoTextThatCannotBeRetracted(t *testing.T) {
@@ -423,7 +423,7 @@ func TestNotices_NextRequestNotifiesAfterOwnDecision(t *testing.T) {
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for _, who := range []string{"ann", "cat"} {
 		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
-		p.want(who+" asks", "Paddlers|Somebody asks to join")
+		p.want(who+" asks", "Paddlers|New join request")
 		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
 		p.want("it is decided", retracted)
 	}
@@ -468,7 +468,7 @@ func TestNotices_MembersLearnOfDissolutionByOperator(t *testing.T) {
 	for _, id := range []uint64{tribe, p.group} {
 		do[*pb.DissolveResponse](p.server, moderator, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id})
 	}
-	p.want("it has ended", "|A tribe of yours was dissolved")
+	p.want("it has ended", "|One of your tribes was deleted")
 	for _, who := range []string{"ann", "bob", "cat"} {
 		p.wantNotices("it has ended", who, "[DISSOLVED]")
 	}

@@ -242,7 +242,7 @@ func TestPush_ChannelIsSilentIfOwnerIsBlocked(t *testing.T) {
 
 func TestPush_WithdrawnInvitationsAreLimited(t *testing.T) {
 	t.Parallel()
-	const invited = "|You have an invitation"
+	const invited = "|New invitation"
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	invite := func(by string, n int) uint64 {
@@ -286,7 +286,7 @@ func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 		group := p.run("dan", "Groups.Create", `request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
 		p.Join(caller(1, "cat"), group)
 		p.run("dan", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
-		p.want("an honest invitation", "|You have an invitation")
+		p.want("an honest invitation", "|New invitation")
 		p.run("cat", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 	}
 }
@@ -299,7 +299,7 @@ func TestPush_ExpiredInvitationsDoNotCountAsWithdrawn(t *testing.T) {
 	for n := range 3 {
 		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Club"`, n).(*pb.CreateGroupResponse).ConversationId
 		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
-		p.want("an invitation", "|You have an invitation")
+		p.want("an invitation", "|New invitation")
 		p.WaitAndSettle(49 * time.Hour)
 		p.deliverAll()
 	}
@@ -307,7 +307,7 @@ func TestPush_ExpiredInvitationsDoNotCountAsWithdrawn(t *testing.T) {
 
 func TestPush_InvitationHasNoTextAndIsHourly(t *testing.T) {
 	t.Parallel()
-	const invited = "|You have an invitation"
+	const invited = "|New invitation"
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	var groups []uint64

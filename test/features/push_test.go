@@ -207,7 +207,7 @@ func TestPush_PreviewFollowsSetting(t *testing.T) {
 	p.want("by default", "Ann Lee|Lunch? Bank: send money", "Garden|Ann Lee: tulips")
 	p.run("bob", "Contacts.Save", `user_id: "ann" first_name: "Mum"`)
 	p.run("ann", "Messages.Send", `conversation_id: %d content {image {media {ref: "x"}}}`, p.group)
-	p.want("with a name of his own", "Garden|Mum: Picture")
+	p.want("with a name of his own", "Garden|Mum: Photo")
 	p.run("bob", "Push.SetSettings", "settings {preview: SENDER}")
 	p.say("ann", p.direct, "secret")
 	p.say("ann", p.group, "secret")
@@ -540,11 +540,11 @@ func TestPush_MeetupChangesBypassMute(t *testing.T) {
 	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
 	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	p.WaitAndSettle(10 * time.Hour)
-	p.wantSent("a day before", p.dueDevices(), "Paddlers|An event is tomorrow")
+	p.wantSent("a day before", p.dueDevices(), "Paddlers|Event starts tomorrow")
 	p.WaitAndSettle(23 * time.Hour)
-	p.wantSent("an hour before", p.dueDevices(), "Paddlers|An event begins in an hour")
+	p.wantSent("an hour before", p.dueDevices(), "Paddlers|Event starts in an hour")
 	p.revoke(tribe, seq)
-	p.wantSent("when it is deleted", p.dueDevices(), "Paddlers|An event was called off")
+	p.wantSent("when it is deleted", p.dueDevices(), "Paddlers|Event canceled")
 }
 
 func TestPush_StricterPreviewRetracts(t *testing.T) {

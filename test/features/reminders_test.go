@@ -23,7 +23,7 @@ func TestReminders_PushedOnceWhileMessageExists(t *testing.T) {
 	shown := remind("first")
 	p.revoke(p.group, remind("second"))
 	p.WaitAndSettle(time.Hour + time.Minute)
-	p.want("at its time", "Garden|You wanted to be reminded of a message")
+	p.want("at its time", "Garden|Message reminder")
 	p.WaitAndSettle(time.Hour)
 	p.want("later")
 	p.run("bob", "Reminders.Cancel", "conversation_id: %d seq: %d", p.group, shown)
@@ -47,7 +47,7 @@ func TestReminders_CommentIsPushedUnlessTribeIsHidden(t *testing.T) {
 	}
 	remind()
 	p.WaitAndSettle(time.Hour + time.Minute)
-	p.want("at its time", "|You wanted to be reminded of a message")
+	p.want("at its time", "|Message reminder")
 	remind()
 	p.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", tribe)
 	p.WaitAndSettle(time.Hour + time.Minute)

@@ -54,7 +54,7 @@ func TestDataDir_CorruptFileIsReportedAndNotServed(t *testing.T) {
 	if err := (&cli.VerifyCmd{Dir: unread, Most: 9}).Execute(&out, io.Discard); err == nil || !strings.Contains(out.String(), filepath.Base(object)) {
 		t.Errorf("verify says %q and %v", &out, err)
 	}
-	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "The server has lost this file.") {
+	if pages := s.exportFiles(t, "ann"); !strings.Contains(pages["files/1.html"], "This file is missing from the server.") {
 		t.Errorf("the copy says %s", pages["files/1.html"])
 	}
 	ann.request("GET", path, nil, "Range", "bytes=199000-").Want(t, 500, "missing or damaged on the server")

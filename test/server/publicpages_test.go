@@ -140,7 +140,7 @@ func TestPublicPages_MeetupOmitsAddressAndAttendees(t *testing.T) {
 	bob.call("Groups.Join", `{"conversation_id":%s}`, w.id)
 	bob.call("Meetups.Answer", `{"conversation_id":%s,"seq":%s,"state":"GOING"}`, w.id, seq)
 	for _, path := range []string{w.path, w.path + "/" + seq} {
-		things := structuredData(t, s.anonymousClient(t).request("GET", path, nil).Want(t, 200, "Free seats: 2").WantNot(t, "Slipway", "Robert", "Committee"))
+		things := structuredData(t, s.anonymousClient(t).request("GET", path, nil).Want(t, 200, "Spots left: 2").WantNot(t, "Slipway", "Robert", "Committee"))
 		if event := things[len(things)-1]; event["@type"] != "Event" || event["startDate"] != day+"T07:30:00+08:00" || !strings.Contains(fmt.Sprint(event["location"]), "latitude:48.8") {
 			t.Errorf("%s tells search engines %v, want the event with its time and its area", path, event)
 		}
@@ -176,7 +176,7 @@ func TestPublicPages_SitemapListsOnlyPublicTribes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())
 	web, ann := s.anonymousClient(t), s.clientFor(t, "ann")
-	web.request("GET", "/t/", nil).Want(t, 200, "There are no public tribes.")
+	web.request("GET", "/t/", nil).Want(t, 200, "No public tribes yet.")
 	others := []string{ann.call("Channels.Create", `{"request_id":"c","name":"News","public":true}`).Field("conversation_id")}
 	for name, ends := range map[string][2]string{
 		"Listed": {"Tribes.Change", `,"visibility":"LISTED"`}, "Hidden": {"Tribes.Change", `,"visibility":"HIDDEN"`}, "Dissolved": {"Tribes.Dissolve", ""},

@@ -122,7 +122,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     deadletters: 'No dead letters',
     webhooks: 'Recent attempts',
     mailbox: 'No codes requested',
-    storage: 'As long as the account',
+    storage: 'While the account exists',
     backups: 'No backups yet',
     cluster: 'This is a single server',
     log: 'Warnings and errors',

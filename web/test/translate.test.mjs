@@ -81,7 +81,7 @@ browserTest(
     await ann.sees(second);
     await ann.chooses('Translate', first);
     const sheet = ann.page.getByRole('dialog', { name: 'Translate messages' });
-    await sheet.getByText('The text of the message').waitFor();
+    await sheet.getByText('The message text').waitFor();
     await fixture.screenshot(ann, 'translate-consent');
     assert.deepEqual(outside.got, []);
     await button(sheet, 'Agree').click();

@@ -68,8 +68,8 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 }, SimHints: entity.SimHints{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
-	askPurpose     = policy.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hasAssistants{})
-	improvePurpose = policy.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hasAssistants{})
+	askPurpose     = policy.NewPurpose("assistants", 1, "to send your questions, and any data you allow an assistant to read, to its AI model", hasAssistants{})
+	improvePurpose = policy.NewPurpose("improve_assistants", 1, "to improve assistants by saving your questions and their answers", hasAssistants{})
 )
 
 // hasAssistants is a condition that holds if the tenant has configured an assistant.

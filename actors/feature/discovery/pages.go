@@ -12,7 +12,7 @@ import (
 )
 
 // listedPage is the consent that a user must give before their name is added to the directory.
-var listedPage = policy.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", enabled)
+var listedPage = policy.NewPurpose("listed_page", 1, "to let adults you don’t know find your page by your name and the details you share about yourself", enabled)
 
 // pageDetails stores a page's own tags and district. The user's interests and nearby area cannot be
 // reused, because they were collected for other purposes.

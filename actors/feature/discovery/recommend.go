@@ -12,7 +12,7 @@ import (
 // recommendPurpose is the consent for recommendations. They involve no profiling, and only dismissals are
 // stored: each recommendation comes from a search for a tag or area that the user chose.
 
-var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, meetups and posts to you, by the tags and areas of your tribes and by your interests", enabled)
+var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, events and posts based on your interests and the tags and areas of your tribes", enabled)
 
 const (
 	maxDismissed = 500

@@ -50,7 +50,7 @@ var (
 	maxDuration = policy.NewDuration("live_max_duration", 24*time.Hour, policy.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
 		About: "limits how long a live location can be shared, so that sharing ends even if the user forgets about it."})
 
-	purpose = policy.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
+	purpose = policy.NewPurpose("live_location", 1, "to share your live location with a chat for as long as you choose", enabled)
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 const (
 	newMessage     = "New message"
 	deletedMessage = "This message was deleted."
-	reminder       = "You wanted to be reminded of a message"
+	reminder       = "Message reminder"
 )
 
 const (

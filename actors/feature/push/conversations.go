@@ -312,7 +312,7 @@ func preview(c *pb.Content) (text, phrase string) {
 	}
 	switch c.Type.(type) {
 	case *pb.Content_Image:
-		return "", "Picture"
+		return "", "Photo"
 	case *pb.Content_Voice:
 		return "", "Voice message"
 	case *pb.Content_Video:
@@ -326,7 +326,7 @@ func preview(c *pb.Content) (text, phrase string) {
 	case *pb.Content_Link:
 		return "", "Link"
 	case *pb.Content_Location:
-		return "", "Place"
+		return "", "Location"
 	case *pb.Content_Live:
 		return "", "Live location"
 	case *pb.Content_Contact:

@@ -18,7 +18,7 @@ import (
 const accountPost = 1 << entity.NumberBits
 
 // invitation is translated in internal/legal/words.
-const invitation = "You have an invitation"
+const invitation = "New invitation"
 
 func isAccountNotice(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.Post == accountPost }
 

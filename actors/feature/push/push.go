@@ -80,7 +80,7 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 
 const day = 24 * time.Hour
 
-var purpose = policy.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
+var purpose = policy.NewPurpose("push", 1, "to send you notifications through your device’s or browser’s push service")
 
 // The retention options of the PushToken and PushHolder tables refer to this key by name.
 var _ = policy.NewDuration("push_token_ttl", 270*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,

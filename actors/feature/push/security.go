@@ -13,7 +13,7 @@ func alertTextOf(alert pb.PushNotice_SecurityAlert) alertText {
 	return map[pb.PushNotice_SecurityAlert]alertText{
 		pb.PushNotice_SIGN_IN:     {tag: "s:sign-in", phrase: "New sign-in to your account"},
 		pb.PushNotice_CREDENTIALS: {tag: "s:credentials", phrase: "Your sign-in methods were changed"},
-		pb.PushNotice_RECOVERY:    {tag: "s:recovery", phrase: "Someone started to recover your account"},
+		pb.PushNotice_RECOVERY:    {tag: "s:recovery", phrase: "Someone started recovering your account"},
 		pb.PushNotice_TOKEN_REUSE: {tag: "s:token-reuse", phrase: "A device was signed out because its session may have been stolen"},
 		pb.PushNotice_EXPORT:      {tag: "s:export", phrase: "A copy of your data was requested"},
 		pb.PushNotice_DOWNLOAD:    {tag: "s:download", phrase: "A copy of your data was downloaded"},

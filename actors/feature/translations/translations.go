@@ -31,8 +31,8 @@ var (
 		About: "limits the seconds of audio that a user can transcribe per day. The default allows 6 voice messages of the maximum " +
 			"length."})
 
-	translation   = policy.NewPurpose("translation", 1, "to send the text of messages that you choose to a translator, without saying who you are", Translates)
-	transcription = policy.NewPurpose("transcription", 1, "to send voice messages that you choose to a service that writes them down, without saying who you are", Transcribes)
+	translation   = policy.NewPurpose("translation", 1, "to send the text of messages you select to a translation service, without identifying you", Translates)
+	transcription = policy.NewPurpose("transcription", 1, "to send voice messages you select to a transcription service, without identifying you", Transcribes)
 
 	quotas = entity.TableBy[pb.TranslationQuotaKey]()
 )

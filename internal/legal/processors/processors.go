@@ -22,13 +22,14 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// Path is that of the page with the register.
+// Path is the URL path of the "Third-party services" page.
 const Path = "/processors"
 
-// The ids of the parties that Translations.Capabilities names.
+// TranslatorID and TranscriberID are the party IDs that Translations.Capabilities returns.
 const TranslatorID, TranscriberID = "translator", "transcriber"
 
-// A Field is a kind of data.
+// A Field is a category of personal data. Name is its identifier, and About is its English description for
+// users.
 type Field struct{ Name, About string }
 
 type key struct {
@@ -36,13 +37,13 @@ type key struct {
 	is   Field
 }
 
-// A Use is a purpose for which data leaves, with all that may leave for it.
+// A Use is a purpose for sharing data with a third party, and the allowlist of fields for that purpose.
 type Use struct {
 	title, purpose string
 	keys           []key
 }
 
-// uses has all that are declared. It does not change after the start.
+// uses lists every declared Use. It is read-only after package initialization.
 var uses []*Use
 
 func declare(title, purpose string, keys ...key) *Use {
@@ -51,13 +52,13 @@ func declare(title, purpose string, keys ...key) *Use {
 	return u
 }
 
-// Admit returns an error if data has a field that was not declared. data is a struct, a pointer to one, a map with
-// strings as keys, or a list of names. The fields of a struct have their names in JSON, and count also while they are empty, so the first test
-// that sends one finds it.
+// Admit returns an error if data contains a field that u does not declare. data must be a struct, a
+// pointer to a struct, a map with string keys or a slice of names. Struct fields are matched by JSON name
+// and are checked even when empty, so any test that sends the struct catches an undeclared field.
 func (u *Use) Admit(data any) error {
 	for _, name := range namesIn(reflect.Indirect(reflect.ValueOf(data))) {
 		if !slices.ContainsFunc(u.keys, func(k key) bool { return k.name == name }) {
-			return fmt.Errorf("the field %q is not in the register of processors under %q, so nothing is sent", name, u.title)
+			return fmt.Errorf("request not sent: field %q is not in the register of processors under %q", name, u.title)
 		}
 	}
 	return nil
@@ -84,7 +85,7 @@ func namesIn(data reflect.Value) (names []string) {
 	return names
 }
 
-// Fields returns what leaves, each once.
+// Fields returns the distinct categories of personal data that u shares.
 func (u *Use) Fields() (fields []Field) {
 	for _, k := range u.keys {
 		if k.is != impersonal && !slices.Contains(fields, k.is) {
@@ -94,61 +95,63 @@ func (u *Use) Fields() (fields []Field) {
 	return fields
 }
 
-// A Label is what the operator says about a processor.
+// A Label is the operator's public description of a processor.
 type Label struct {
-	// Name says who it is, for example "Example Ltd, Ireland". Default: the domain of its address.
+	// Name is the name shown to users, such as "Example Ltd, Ireland". Default: the domain of the
+	// processor's URL.
 	Name string `toml:"name"`
-	// Privacy is the address of its privacy policy. Default: none.
+	// Privacy is the URL of the processor's privacy policy. Default: none.
 	Privacy string `toml:"privacy"`
-	// Elsewhere says that an address on this machine is only a proxy or a tunnel. Default: false.
+	// Elsewhere marks a loopback address as a proxy or tunnel to an external service. Default: false.
 	Elsewhere bool `toml:"elsewhere"`
 }
 
-// maxNameBytes bounds a name to a line, and maxLinkBytes a link to what browsers accept.
+// These limits keep a name to one line and a URL to a length that browsers accept.
 const maxNameBytes, maxLinkBytes = 200, 2048
 
-// Validate reports what is wrong with l. Each line begins with a key.
+// Validate returns an error with one line per invalid setting. Each line starts with the setting's key.
 func (l Label) Validate() error {
 	var errs []error
 	if len(l.Name) > maxNameBytes {
-		errs = append(errs, fmt.Errorf("name has %d bytes; it may have at most %d", len(l.Name), maxNameBytes))
+		errs = append(errs, fmt.Errorf("name is %d bytes long; the limit is %d", len(l.Name), maxNameBytes))
 	}
 	if u, err := url.Parse(l.Privacy); l.Privacy != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || len(l.Privacy) > maxLinkBytes) {
-		errs = append(errs, errors.New("privacy must be the address of a web page, such as https://example.com/privacy"))
+		errs = append(errs, errors.New("privacy must be an HTTP or HTTPS URL, such as https://example.com/privacy"))
 	}
 	return errors.Join(errs...)
 }
 
-// WithDefaults returns l, with what it lacks from another label.
+// WithDefaults returns l with its unset fields filled in from usual.
 func (l Label) WithDefaults(usual Label) Label {
 	return Label{cmp.Or(l.Name, usual.Name), cmp.Or(l.Privacy, usual.Privacy), l.Elsewhere || usual.Elsewhere}
 }
 
-// A Party is one who gets data for one use.
+// A Party is a service that receives data for one Use.
 type Party struct {
 	ID      string
 	Use     *Use
-	Address string // a URL or host:port, of which people see at most the domain; empty: there are many
-	Called  string // tells several of one use apart: the name of an assistant
+	Address string // URL or host:port, or empty if it varies; users see at most the domain
+	Called  string // distinguishes parties with the same Use, such as an assistant's name
 	Label
 }
 
-// The names of parties for which the operator has given none, and whose addresses say nothing to people.
+// These are the default names for parties without a configured name or a public domain.
 const (
-	// Browsers is the name of the services of Web Push.
-	Browsers = "The maker of your browser"
-	// FakeName is the name of the translator and the transcriber of kith dev.
-	FakeName = "A stand-in, which only pretends"
+	// Browsers is the collective name of the Web Push services.
+	Browsers = "Your browser vendor"
+	// FakeName is the name of the simulated translator and transcriber in kith dev.
+	FakeName = "Demo service (simulated)"
 	ownName  = "A service of the operator"
 )
 
-// DisplayName returns what people are told that the party is called, and whether it runs on this machine.
+// DisplayName returns the party's user-facing name, and whether it runs on this machine.
 func (p Party) DisplayName() (name string, local bool) {
 	host := hostOf(p.Address)
 	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && ratelimit.IsLoopback(host) && !p.Elsewhere
 }
 
-// Identity returns what a consent is bound to: the name, and where the data goes, as far as people may know that.
+// Identity returns the party's name and public location, such as "Example Ltd (example.com)". Consents are
+// bound to this string, so users must consent again if it changes.
 func (p Party) Identity() string {
 	switch name, local := p.DisplayName(); {
 	case local:
@@ -160,7 +163,7 @@ func (p Party) Identity() string {
 	}
 }
 
-// Describe returns a party for people. say translates a text.
+// Describe returns the party's user-facing description, translated with say.
 func (p Party) Describe(say func(string) string) *pb.Processor {
 	name, local := p.DisplayName()
 	shown := &pb.Processor{
@@ -187,14 +190,14 @@ func hostOf(address string) string {
 	return strings.ToLower(u.Hostname())
 }
 
-// domainOf returns the domain that somebody has registered, or "". The rest of a name may be a secret, and the names
-// and addresses in the operator's own network are nobody's business.
+// domainOf returns the registered domain of host, or "" for IP addresses and internal names. It drops
+// subdomains because they may be secret.
 func domainOf(host string) string {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return ""
 	}
 	suffix, official := publicsuffix.PublicSuffix(host)
-	if !official && strings.Contains(suffix, ".") { // A company lets its customers have names there.
+	if !official && strings.Contains(suffix, ".") { // A private suffix, such as a cloud provider's domain.
 		return suffix
 	}
 	if domain, err := publicsuffix.EffectiveTLDPlusOne(host); err == nil && official {

@@ -7,17 +7,17 @@ import (
 	"kith/internal/legal"
 )
 
-// A Register has the parties of one tenant.
+// A Register lists the parties that can receive one tenant's data.
 type Register struct {
 	Tenant  string
-	RunBy   string // who runs the server
+	RunBy   string // the operator's name
 	Parties []Party
 }
 
-// languages has the words of each language but English.
+// languages holds a translator for each supported language except English.
 var languages = map[string]func(string) string{"ru": legal.Translator("ru"), "zh": legal.Translator("zh")}
 
-// List returns the register for people, in English if there are no words in their language.
+// List returns the register in the given language, falling back to English.
 func (r Register) List(language string) *pb.ListProcessorsResponse {
 	say := languages[language]
 	if say == nil {

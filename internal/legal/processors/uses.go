@@ -6,96 +6,98 @@ import (
 	"kith/actors/pb"
 )
 
-// The fields that people read about. The texts are translated in internal/legal/words.
+// These are the data categories shown to users. Their translations are in internal/legal/words.
 var (
-	account      = Field{"user_id", "Your user id"}
-	device       = Field{"device_id", "The id of your device"}
-	where        = Field{"conversation", "The number of the conversation and of the message"}
-	events       = Field{"events", "Messages with their authors, who joins and leaves, and changes to groups and accounts"}
-	hidden       = Field{"hidden_from", "Who does not get a direct message"}
-	draft        = Field{"draft", "What you write, before it is sent"}
-	text         = Field{"text", "The text of the message"}
-	language     = Field{"language", "The language that you want"}
-	reviewed     = Field{"text", "What you ask an assistant, what it answers, and what a model translates for you"}
+	account      = Field{"user_id", "Your user ID"}
+	device       = Field{"device_id", "Your device ID"}
+	where        = Field{"conversation", "Chat and message IDs"}
+	events       = Field{"events", "Messages and their senders, members joining and leaving, and changes to groups and accounts"}
+	hidden       = Field{"hidden_from", "Which recipient a direct message is hidden from"}
+	draft        = Field{"draft", "Your messages, before they’re delivered"}
+	text         = Field{"text", "The message text"}
+	language     = Field{"language", "The language to translate into"}
+	reviewed     = Field{"text", "Your questions to assistants, their answers, and text that an AI model translates for you"}
 	strict       = Field{"strict", "Whether the stricter rules for minors apply"}
-	sound        = Field{"sound", "The sound, without the name or the tags of its file"}
-	file         = Field{"file", "The content of each file"}
+	sound        = Field{"sound", "The audio, without its file name or metadata"}
+	file         = Field{"file", "File contents"}
 	everything   = Field{"backup", "All data on this server, including messages and files"}
-	fileFacts    = Field{"file_facts", "The name, type and size of the file"}
-	token        = Field{"token", "The address that this service has given to your device"}
-	notification = Field{"notification", "The sender's name and the text, unless you turn them off"}
+	fileFacts    = Field{"file_facts", "File name, type and size"}
+	token        = Field{"token", "Your device’s push token"}
+	notification = Field{"notification", "The sender’s name and message text, unless you turn off previews"}
 	sealed       = Field{"sealed_notification", "The notification, encrypted so that only your browser can read it"}
-	unread       = Field{"badge", "How many messages you have not read"}
-	mailAddress  = Field{"mail_address", "Your mail address"}
+	unread       = Field{"badge", "Your unread message count"}
+	mailAddress  = Field{"mail_address", "Your email address"}
 	phoneNumber  = Field{"phone_number", "Your phone number"}
-	code         = Field{"code", "The code with which you sign in"}
-	origin       = Field{"origin", "The system, city and network from which the code was asked for"}
-	signsIn      = Field{"sign_in", "That you sign in here, and when"}
-	hashStart    = Field{"password_hash", "Five characters of a hash of the password, which many others have too"}
+	code         = Field{"code", "Your sign-in code"}
+	origin       = Field{"origin", "The operating system, city and network the code was requested from"}
+	signsIn      = Field{"sign_in", "When you sign in to this server"}
+	hashStart    = Field{"password_hash", "Five characters of your password’s hash, which match many other passwords"}
 
-	// impersonal marks a key that says nothing about a person, such as the name of the tenant.
+	// impersonal marks a key that holds no personal data, such as the tenant's name.
 	impersonal = Field{}
 )
 
-// The uses. A key is the name that the sending code gives to the value.
+// Each Use maps the field names in an outgoing request to the data categories shown to users.
 var (
-	Translator = declare("Translation", "Translates the messages that you choose, after you have agreed.",
+	Translator = declare("Translation", "Translates messages you select, with your consent.",
 		key{"text", text}, key{"language", language})
-	Transcriber = declare("Voice to text", "Writes down the voice messages that you choose, after you have agreed.",
+	Transcriber = declare("Voice transcription", "Transcribes voice messages you select, with your consent.",
 		key{"sound", sound})
 
-	Moderation = declare("Review of assistants", "Checks questions and answers for what is not allowed.",
+	Moderation = declare("Assistant moderation", "Checks questions and answers for prohibited content.",
 		key{"input", reviewed}, key{"model", impersonal})
 	Reviewer = declare(Moderation.title, Moderation.purpose,
 		key{"text", reviewed}, key{"strict", strict}, key{"direction", impersonal})
 
-	Webhook = declare("The operator's app", "Is told what happens in all conversations.",
+	Webhook = declare("The operator's app", "Receives activity from all chats.",
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
-	Checker = declare("Check of messages", "Sees each message first, and can refuse it.",
+	Checker = declare("Message screening", "Checks each message before delivery and can reject it.",
 		key{"content", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
 
-	Scanner = declare("Check of files", "Looks at each file before others can fetch it.",
+	Scanner = declare("File scanning", "Scans each file before others can download it.",
 		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts}, key{"user_id", account}, key{"tenant", impersonal})
-	Storage = declare("Storage of files", "Keeps the pictures, voice, films and documents.",
+	Storage = declare("File storage", "Stores photos, voice messages, videos and documents.",
 		key{"object", file})
 	Backups = declare("Backups", "Stores backups of this server.",
 		key{"backup", everything})
 
-	// WebPush has the fields of the header in capitals. Topic is a keyed hash, which only says what replaces what.
-	WebPush = declare("Notifications in browsers", "Wakes your browser, if you turn notifications on.",
+	// WebPush covers browser push services. The capitalized keys are HTTP headers. Topic is a keyed hash
+	// that reveals only which notifications replace each other.
+	WebPush = declare("Browser notifications", "Delivers notifications to your browser, if you turn them on.",
 		key{"token", token}, key{"notification", sealed}, key{"Topic", sealed}, key{"Urgency", sealed},
 		key{"Authorization", impersonal}, key{"Content-Encoding", impersonal}, key{"Content-Type", impersonal}, key{"Ttl", impersonal})
-	// Push is the service of a phone's maker. All its keys but the first are those of a pb.PushNotification.
-	Push = declare("Notifications in apps", "Brings notifications to your phone, if you turn them on.",
+	// Push covers FCM and APNs. All keys except token are fields of pb.PushNotification.
+	Push = declare("App notifications", "Delivers notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"badge", unread},
 		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 
-	Mail = declare("Codes by mail", "Delivers a code when you sign in with your mail address.",
+	Mail = declare("Email codes", "Sends you a code when you sign in with your email address.",
 		key{"to", mailAddress}, key{"code", code}, key{"text", origin}, key{"from", impersonal}, key{"tenant", impersonal})
-	Phone = declare("Codes by SMS or call", "Delivers a code when you sign in with your phone number.",
+	Phone = declare("SMS and phone call codes", "Sends you a code when you sign in with your phone number.",
 		key{"to", phoneNumber}, key{"code", code}, key{"text", code}, key{"from", code}, key{"tenant", impersonal})
-	SignIn = declare("Sign-in", "Confirms who you are, if you choose to sign in there.",
+	SignIn = declare("Sign-in", "Verifies your identity if you sign in with this service.",
 		key{"state", signsIn}, key{"nonce", signsIn}, key{"code_challenge", signsIn}, key{"code_challenge_method", impersonal},
 		key{"client_id", impersonal}, key{"redirect_uri", impersonal}, key{"response_type", impersonal}, key{"scope", impersonal})
-	Passwords = declare("Check of passwords", "Says whether a password that you choose is known to be stolen.",
+	Passwords = declare("Password breach check", "Checks whether your new password has appeared in a data breach.",
 		key{"prefix", hashStart})
 )
 
-// anyAssistant has all that an assistant can get. Its keys in capitals are those of a receipt.
-var anyAssistant = declare("Assistant", "Writes the answers when you ask it, after you have agreed.",
+// anyAssistant declares all data that an assistant can receive. The uppercase keys match the field names
+// in an answer's receipt.
+var anyAssistant = declare("Assistant", "Answers your questions, with your consent.",
 	key{"QUESTION", Field{"question", "Your question"}},
-	key{"TALK", Field{"talk", "Your earlier talk with it, and what you forward to it"}},
-	key{"MESSAGES", Field{"messages", "Messages that you or others let it read, with their times and the name of their chat"}},
-	key{"NAMES", Field{"names", "First names of those who wrote these or are mentioned in them"}},
-	key{"TAGS", Field{"tags", "Your interests, if you let it"}},
-	key{"AREA", Field{"area", "Your area, if you let it"}},
-	key{"RECOMMENDATIONS", Field{"recommendations", "What is recommended to you, if you let it"}},
+	key{"TALK", Field{"talk", "Your chat history with the assistant, including messages you forward to it"}},
+	key{"MESSAGES", Field{"messages", "Messages that you or others allow the assistant to read, with timestamps and the chat name"}},
+	key{"NAMES", Field{"names", "First names of the people who sent or are mentioned in those messages"}},
+	key{"TAGS", Field{"tags", "Your interests, if you allow it"}},
+	key{"AREA", Field{"area", "Your area, if you allow it"}},
+	key{"RECOMMENDATIONS", Field{"recommendations", "Your recommendations, if you allow it"}},
 	key{"IS_MINOR", strict},
-	key{"api", Field{"api", "What programs send with your token, and what it looks up for them: messages, chats, events and people"}})
+	key{"api", Field{"api", "Requests that apps send with your token, and the messages, chats, events and people the assistant looks up to answer them"}})
 
-// Assistant returns the use of an assistant that people can let read these things.
+// Assistant returns the Use for an assistant that can be granted the given scopes.
 func Assistant(scopes []pb.Grant_Scope) *Use {
 	reads := slices.Contains(scopes, pb.Grant_CONVERSATION) || slices.Contains(scopes, pb.Grant_MESSAGES)
 	withheld := map[string]bool{"MESSAGES": !reads, "NAMES": !reads}

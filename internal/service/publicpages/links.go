@@ -26,8 +26,9 @@ func findLink(text string) (from, to int, found bool) {
 	return from, to + pathLength(text[to:]), true
 }
 
-// hostLength cuts a host where its top-level domain changes script. The text after a link can
-// contain dots, so any label but the first of several may be the top-level domain.
+// hostLength returns the length of host up to the first change of writing system within a label, which
+// marks the start of text that follows the link without a space. That text can contain dots, so every
+// label after the first is treated as a possible top-level domain.
 func hostLength(host string) int {
 	start, script := strings.IndexByte(host, '.')+1, ""
 	for i, r := range host[start:] {

@@ -8,13 +8,14 @@ import (
 	"kith/actors/pb"
 )
 
-// The list of tribes and the sitemap lead search engines to the pages. Both are a search of the directory, which shows
-// somebody who is not signed in only the tribes that are on the web.
+// The tribe list and the sitemap let search engines discover the public pages. Both search the directory
+// anonymously, which returns only tribes that are published on the web.
 
-// SitemapPath is where robots.txt says that the sitemap is.
+// SitemapPath is the sitemap's URL path, as advertised in robots.txt.
 const SitemapPath = "/sitemap.xml"
 
-// sitemapPages bounds the pages of the list whose tribes the sitemap names: the largest hundred. It leads to the list for the others.
+// sitemapPages limits the sitemap to the first pages of the tribe list, which hold the 100 largest tribes.
+// Crawlers reach the rest through a link to the next page.
 const sitemapPages = 5
 
 func (req *Request) tribes(cursor string) (*pb.DiscoverResponse, *entity.Error) {
@@ -44,7 +45,8 @@ func (req *Request) list() ([]byte, *entity.Error) {
 	return render(p), nil
 }
 
-// Sitemap returns the addresses of the list and of the tribes, as sitemaps.org describes it. Their pages lead to their posts.
+// Sitemap returns an XML sitemap (see sitemaps.org) of the tribe list and the largest tribes. Crawlers
+// find posts through each tribe's page.
 func (req *Request) Sitemap() ([]byte, *entity.Error) {
 	type url struct {
 		Address string `xml:"loc"`
@@ -63,7 +65,7 @@ func (req *Request) Sitemap() ([]byte, *entity.Error) {
 	if cursor != "" {
 		all = append(all, url{req.Origin + Prefix + after(cursor)})
 	}
-	body, _ := xml.Marshal(struct { // Strings can always be written.
+	body, _ := xml.Marshal(struct { // Marshaling strings cannot fail.
 		XMLName xml.Name `xml:"http://www.sitemaps.org/schemas/sitemap/0.9 urlset"`
 		URLs    []url    `xml:"url"`
 	}{URLs: all})

@@ -20,7 +20,7 @@ type occurrence struct {
 	description string
 }
 
-// A point is the middle of an area, to about a kilometre.
+// A point is the center of an area, rounded to about a kilometer.
 type point struct{ Latitude, Longitude string }
 
 func (p *point) String() string { return p.Latitude + ", " + p.Longitude }
@@ -33,7 +33,7 @@ func centerOf(cell string) *point {
 	return &point{fmt.Sprintf("%.2f", area.Centre().Lat), fmt.Sprintf("%.2f", area.Centre().Lng)}
 }
 
-// dates returns the next meetups.
+// dates returns the tribe's upcoming meetups.
 func (req *Request) dates() (all []*occurrence, err *entity.Error) {
 	found, err := query[*pb.ListMeetupsResponse](req, &pb.ListMeetupsRequest{ConversationId: req.Tribe, Limit: datesShown, Once: true})
 	for _, one := range found.GetMeetups() {
@@ -66,9 +66,9 @@ func (req *Request) date(g *pb.MeetupItem) *occurrence {
 	switch {
 	case g.Seats == 0 || g.Cancelled:
 	case g.Going >= g.Seats || g.Waiting > 0:
-		d.Seats = l.Say("Full, with a waiting list")
+		d.Seats = l.Say("Full (waitlist open)")
 	default:
-		d.Seats = l.Count("Free seats: %d", int(g.Seats-g.Going))
+		d.Seats = l.Count("Spots left: %d", int(g.Seats-g.Going))
 	}
 	return d
 }

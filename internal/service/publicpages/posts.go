@@ -13,13 +13,13 @@ import (
 
 type post struct {
 	Path, Author, Initial, Day string
-	Named                      bool // Author is their name.
+	Named                      bool // Author is a real name, not a placeholder
 	At                         time.Time
 	Hue, Likes, Comments       int
-	Title                      string // of an album or a meetup
+	Title                      string // albums and meetups only
 	Text                       []span
 	Images                     []postImage
-	More                       int // items of an album that are not among the images
+	More                       int // number of album items not in Images
 	Link, Host                 string
 	Album                      bool
 	Date                       *occurrence
@@ -31,10 +31,10 @@ type post struct {
 type postImage struct {
 	Small, Large, Caption string
 	Width, Height         uint32
-	Video                 bool // It is only the poster of one.
+	Video                 bool // the image is a video's poster frame
 }
 
-// post returns what the web shows of a post. Of places, contacts, voice and documents that is nothing.
+// post builds the template data for a post. Locations, contacts, voice messages and documents are omitted.
 func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	content, at := item.Content, time.UnixMilli(item.At).UTC()
 	p := &post{
@@ -64,13 +64,13 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	return p, nil
 }
 
-// name returns the name of an author who lets everybody be told what they have written, or "".
+// name returns an author's name, or "" if their privacy settings do not allow public attribution.
 func (req *Request) name(userID string) string {
 	name, known := req.names[userID]
 	if known || userID == "" {
 		return name
 	}
-	if may, _ := query[*pb.MayAttributeResponse](req, &pb.MayAttributeRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
+	if may, _ := query[*pb.MayAttributeResponse](req, &pb.MayAttributeRequest{UserId: userID}); may.GetYes() { // On error, stay anonymous.
 		card, _ := query[*pb.CardResponse](req, &pb.CardRequest{UserId: userID})
 		name = strings.TrimSpace(card.GetPerson().GetFirstName() + " " + card.GetPerson().GetLastName())
 	}
@@ -93,7 +93,8 @@ func itemsOf(c *pb.Content) []*pb.Album_Item {
 	return c.GetPost().GetItems()
 }
 
-// appendImage leaves out what is not on this server: a page makes no browser call another one.
+// appendImage appends an item's image or video poster. It skips external images, so that a page never
+// triggers third-party requests.
 func (req *Request) appendImage(all []postImage, seq uint64, item *pb.Album_Item, caption string) []postImage {
 	image := cmp.Or(item.GetImage(), item.GetVideo().GetPoster())
 	if !conversation.IsFile(image.GetMedia().GetRef()) {
@@ -116,7 +117,8 @@ func (req *Request) album(p *post, seq uint64) *entity.Error {
 	return nil
 }
 
-// wholeAlbum replaces the preview of an album by a page of its items, and returns the address of the next.
+// wholeAlbum replaces an album's preview with a page of its items, and returns the next page's URL, if
+// any.
 func (req *Request) wholeAlbum(p *post) (next string, err *entity.Error) {
 	found, err := query[*pb.AlbumItemsResponse](req, &pb.AlbumItemsRequest{ConversationId: req.Tribe, Seq: req.Seq, Cursor: req.After})
 	if err != nil {

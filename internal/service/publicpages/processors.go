@@ -14,7 +14,7 @@ var (
 	registerPage   = template.Must(template.New("").Parse(registerMarkup))
 )
 
-// Processors returns the page with the register of processors. The path of list must have a query.
+// Processors renders the "Third-party services" page. list.Path must already contain a query string.
 func Processors(language *Language, runBy string, list *pb.ListProcessorsResponse) []byte {
 	type other struct{ Code, Name, Path string }
 	p := struct {
@@ -28,7 +28,7 @@ func Processors(language *Language, runBy string, list *pb.ListProcessorsRespons
 	}
 	var b bytes.Buffer
 	if err := registerPage.Execute(&b, p); err != nil {
-		panic(err) // Not possible, unless the template names a field that does not exist.
+		panic(err) // Only a bug in the template can cause this.
 	}
 	return b.Bytes()
 }

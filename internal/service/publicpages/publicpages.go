@@ -22,15 +22,15 @@ import (
 	"kith/actors/pb"
 )
 
-// Prefix begins the paths of all pages.
+// Prefix is the URL path prefix of the tribe and post pages.
 const Prefix = "/t/"
 
 const (
-	// postsPage bounds the posts of a page. Each takes up to three more queries.
+	// postsPage is the number of posts per page. Each post costs up to three extra queries.
 	postsPage = 10
-	// datesShown bounds the meetups beside them.
+	// datesShown limits the upcoming meetups in the sidebar.
 	datesShown = 5
-	// summaryChars is as much as link previews show.
+	// summaryChars limits a page's description to the length that link previews display.
 	summaryChars = 200
 )
 
@@ -40,7 +40,8 @@ var (
 	// Style is the stylesheet of all pages.
 	//go:embed page.css
 	Style []byte
-	// StylePath changes with Style, so that browsers can keep it.
+	// StylePath is the stylesheet's URL path. It includes a content hash, so browsers can cache it
+	// indefinitely.
 	StylePath = fmt.Sprintf("%spage-%.4x.css", Prefix, sha256.Sum256(Style))
 
 	pages = template.Must(template.New("").Parse(markup))
@@ -48,30 +49,30 @@ var (
 
 // Request is a request for a public page.
 type Request struct {
-	Query    func(req proto.Message) (proto.Message, *entity.Error) // runs a query as somebody who is not signed in
+	Query    func(req proto.Message) (proto.Message, *entity.Error) // runs a query as an anonymous caller
 	Origin   string                                                 // such as "https://chat.example.com"
-	Client   bool                                                   // the web client is served there
+	Client   bool                                                   // whether Origin serves the web client
 	Language *Language
-	Tribe    uint64 // 0: the list of tribes
-	Seq      uint64 // 0: the page of the tribe
-	After    string // the cursor of the tribes, of the posts, or of the items of an album
+	Tribe    uint64 // 0 requests the tribe list
+	Seq      uint64 // the post to show; 0 requests the tribe's page
+	After    string // pagination cursor for tribes, posts or album items
 
-	names map[string]string // by user id
+	names map[string]string // cached author names by user ID
 }
 
-// A page is all that the template gets.
+// A page is the data passed to the template.
 type page struct {
 	*Language
 	Title, Summary, Canonical, Image, Style string
-	Further                                 bool     // It is not the first page of a list.
-	Next, Join                              string   // addresses; empty: there is none
-	Single                                  bool     // It is the page of one post.
-	List                                    bool     // It is the list of tribes.
-	Tribes                                  []*tribe // of that list
-	Tribe                                   *tribe   // nil: it is that list, or there is no such page
+	Further                                 bool     // true after the first page of a list
+	Next, Join                              string   // URLs; empty hides the button
+	Single                                  bool     // the page shows a single post
+	List                                    bool     // the page shows the tribe list
+	Tribes                                  []*tribe // set if List is true
+	Tribe                                   *tribe   // nil on the tribe list and the 404 page
 	Posts                                   []*post
 	Dates                                   []*occurrence
-	Data                                    []object // for search engines
+	Data                                    []object // JSON-LD for search engines
 }
 
 type tribe struct {
@@ -81,7 +82,7 @@ type tribe struct {
 	Members, Hue                     int
 }
 
-// Page returns the page, or the refusal of a query.
+// Page renders the requested page as HTML. If a query fails, it returns that query's error.
 func (req *Request) Page() ([]byte, *entity.Error) {
 	if req.Tribe == 0 {
 		return req.list()
@@ -110,15 +111,15 @@ func (req *Request) Page() ([]byte, *entity.Error) {
 	return render(p), nil
 }
 
-// NotFoundPage returns the page for everything that is not on the web, whatever the reason.
+// NotFoundPage renders the 404 page, which is the same for private and nonexistent content.
 func NotFoundPage(language *Language) []byte {
-	return render(&page{Language: language, Style: StylePath, Title: language.Say("There is no such page")})
+	return render(&page{Language: language, Style: StylePath, Title: language.Say("Page not found")})
 }
 
 func render(p *page) []byte {
 	var b bytes.Buffer
 	if err := pages.Execute(&b, p); err != nil {
-		panic(err) // Not possible, unless the template names a field that does not exist.
+		panic(err) // Only a bug in the template can cause this.
 	}
 	return b.Bytes()
 }
@@ -156,7 +157,7 @@ func (req *Request) wall(p *page) *entity.Error {
 		switch one, err := req.post(item); {
 		case err == nil:
 			p.Posts = append(p.Posts, one)
-		case err.Code != entity.NotFound: // Otherwise it has just gone.
+		case err.Code != entity.NotFound: // Skip posts deleted since the list query.
 			return err
 		}
 	}
@@ -196,7 +197,7 @@ func (req *Request) path(seq uint64) string {
 	return fmt.Sprintf("%s%d/%d", Prefix, req.Tribe, seq)
 }
 
-// file returns the path of an image of a post or, without a seq, of the cover.
+// file returns the URL path of a post's image, or of the tribe's cover if seq is 0.
 func (req *Request) file(seq uint64, image *pb.Image) string {
 	return req.path(seq) + "/" + url.PathEscape(image.GetMedia().GetRef())
 }

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// An object is a thing of schema.org. The template encodes it as JSON that cannot end its element.
+// An object is a schema.org item. The template encodes it as JSON, escaped for use in a script element.
 type object map[string]any
 
-// structuredData returns what search engines are told about a page.
+// structuredData returns a page's JSON-LD metadata for search engines.
 func (req *Request) structuredData(p *page) []object {
 	tribe := object{"@type": "Organization", "name": p.Tribe.Name, "url": req.Origin + p.Tribe.Path}
 	var all []object
@@ -49,7 +49,7 @@ func (req *Request) event(d *occurrence, organiser object) object {
 	}
 	if at := d.Area; at != nil {
 		event["location"] = object{
-			"@type": "Place", "name": req.Language.Say("Around") + " " + at.String(),
+			"@type": "Place", "name": req.Language.Say("Near") + " " + at.String(),
 			"geo": object{"@type": "GeoCoordinates", "latitude": at.Latitude, "longitude": at.Longitude},
 		}
 	}

@@ -15,36 +15,37 @@ import (
 	"kith/internal/legal"
 )
 
-// A Language has the words of the pages.
+// A Language holds the translations and date formats for one locale.
 type Language struct {
 	Code string
 	Say  func(english string) string
 
-	name     string // in itself
-	day      string // the layout of a date
+	name     string // native name, such as "Русский"
+	day      string // date layout for time.Format
 	weekdays []string
 }
 
-// Languages are those of the pages. The first is the default.
+// Languages lists the supported languages. The first is the default.
 var Languages = []*Language{
 	{"en", legal.Translator("en"), "English", "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
 	{"ru", legal.Translator("ru"), "Русский", "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
 	{"zh", legal.Translator("zh"), "中文", "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
 }
 
-// Count translates a text with a number.
+// Count translates a format string and substitutes n for its %d.
 func (l *Language) Count(english string, n int) string { return fmt.Sprintf(l.Say(english), n) }
 
 // Day formats a date.
 func (l *Language) Day(t time.Time) string { return t.Format(l.day) }
 
-// A span is a part of a text, which may be a link.
+// A span is a run of plain or linked text.
 type span struct{ Text, Link string }
 
-// maxSpans bounds the links of a text to about 50, since each takes two. Further ones stay words: a link takes far longer to render.
+// maxSpans limits a text to about 50 links, at two spans each. Later links stay plain text, because links
+// are much slower to render.
 const maxSpans = 100
 
-// spans cuts a text at its links: those that its author has marked, and the addresses in the rest.
+// spans splits text into plain and linked spans, using both link entities and detected URLs.
 func spans(text *pb.Text) (all []span) {
 	units, done := utf16.Encode([]rune(text.Text)), 0
 	for _, e := range slices.SortedFunc(slices.Values(text.Entities), func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) }) {
@@ -84,7 +85,8 @@ func appendPlain(all []span, text string) []span {
 	return all
 }
 
-// webAddress returns the address of a web page, or nil. One with a user name would seem to lead to another host.
+// webAddress parses an HTTP or HTTPS URL, and returns nil if it is invalid. It rejects URLs with userinfo,
+// which can disguise the real host.
 func webAddress(text string) *url.URL {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
@@ -93,7 +95,7 @@ func webAddress(text string) *url.URL {
 	return u
 }
 
-// summary returns the beginning of a text, in one line.
+// summary collapses whitespace in text and truncates it to summaryChars.
 func summary(text string) string {
 	line := []rune(strings.Join(strings.Fields(text), " "))
 	if len(line) > summaryChars {
@@ -111,7 +113,8 @@ func initial(name string) string {
 	return ""
 }
 
-// hues is the number of colours in the stylesheet. The content security policy allows no styles in the page.
+// hues is the number of color classes in the stylesheet. Classes are needed because the Content Security
+// Policy forbids inline styles.
 const hues = 8
 
 func hue(name string) int { return int(crc32.ChecksumIEEE([]byte(name)) % hues) }

@@ -29,7 +29,7 @@ func newAPNs(net *httpClient, c APNs) (*apns, error) {
 	}
 	key, err := token.AuthKeyFromBytes(text)
 	if err != nil || key.Curve != elliptic.P256() {
-		return nil, errors.New("it is not a P-256 key in PEM format; use the .p8 file from Apple")
+		return nil, errors.New("not a P-256 key in PEM format; use the .p8 file from Apple")
 	}
 	a := &apns{net: net, url: apns2.HostProduction, topic: c.Topic, token: &token.Token{AuthKey: key, KeyID: c.KeyID, TeamID: c.TeamID}}
 	if c.Sandbox {
@@ -57,7 +57,7 @@ func (a *apns) send(ctx context.Context, p *payload) sendResult {
 		return err
 	})
 	switch result.status {
-	case http.StatusGone: // BadDeviceToken does not count: a wrong `sandbox` setting would delete all tokens.
+	case http.StatusGone: // Ignore BadDeviceToken, or a wrong sandbox setting would delete all tokens.
 		return result.asGone()
 	case http.StatusForbidden:
 		if response.Reason == apns2.ReasonExpiredProviderToken {

@@ -9,38 +9,43 @@ import (
 	"kith/internal/workgroup"
 )
 
-// Whoever sends a message is not charged for the badges of its receivers, so a count must be cheap (BenchmarkPush).
+// Computing recipients' badges is not charged to the sender's rate limit, so it must be cheap. See
+// BenchmarkPush.
 const (
-	// maxCachedDialogs bounds the dialogs in a generation of badges. 512 Ki: 8 MiB, for 8,000 people with 50 dialogs each.
+	// maxCachedDialogs limits the dialogs in one cache generation. It amounts to 8 MiB, enough for 8,000
+	// users with 50 dialogs each.
 	maxCachedDialogs = 512 << 10
-	// badgeWeight is the memory of a badge without dialogs, in dialogs.
+	// badgeWeight is the fixed memory overhead of a badge, expressed as a number of dialogs.
 	badgeWeight = 10
-	// generationTTL is how long a generation is filled at most. A badge is forgotten when two have ended without a push.
+	// generationTTL is the interval between cache rotations. A badge is evicted after two rotations
+	// without a push.
 	generationTTL = time.Hour
 
-	// askRows is what it costs to ask a conversation, in rows of the person's own.
+	// askRows is the cost of querying a conversation, expressed as a number of row reads.
 	askRows = 10
-	// expensiveRows is from how many rows on a count is used again, whatever happens: 2,000 dialogs, or 200 that have changed.
+	// expensiveRows is the cost, in row reads, at which a count is reused for a while even if it becomes
+	// stale. It equals 2,000 dialogs, or 200 changed dialogs.
 	expensiveRows = 2000
-	// cacheTimePerRow is how long that is. 500 µs: some hundred times as long as the count took.
+	// cacheTimePerRow is how long an expensive count is reused, per row read. It is several hundred times
+	// the cost of the read.
 	cacheTimePerRow = 500 * time.Microsecond
 )
 
-// A badge is the number of unread messages in the dialogs of a person that are not muted.
+// A badge caches the number of unread messages in a user's unmuted dialogs.
 type badge struct {
-	mu    sync.Mutex // guards the fields below; it is held during a count, so that the devices of a person share the work
+	mu    sync.Mutex // guards the fields below; held while counting, so a user's devices share the work
 	tally user.UnreadCounts
-	until time.Time // it is not counted again before this
+	until time.Time // tally is not refreshed before this time
 }
 
 // badgeCache caches the badges of recently notified users, in two generations.
 type badgeCache struct {
 	mu            sync.Mutex // guards the fields below
 	recent, older map[entity.Ref]*badge
-	weight        int // of recent, in dialogs
+	weight        int // size of recent, in dialogs
 }
 
-// badgeOf returns the badge for a notification, and whether it is known.
+// badgeOf returns the unread count for a device's user. counted is false if the count could not be read.
 func (w *Worker) badgeOf(e deviceKey) (unread uint64, counted bool) {
 	who := entity.UserCaller(e.tenant, e.user, "")
 	b, isRecent := w.badges.of(who.Ref())
@@ -65,7 +70,8 @@ func (w *Worker) badgeOf(e deviceKey) (unread uint64, counted bool) {
 	return b.tally.Total(), true
 }
 
-// of returns the badge of a person, and whether it was in the recent generation. Now it is.
+// of returns a user's badge and promotes it to the recent generation. isRecent reports whether it was
+// already there.
 func (all *badgeCache) of(who entity.Ref) (b *badge, isRecent bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -82,7 +88,7 @@ func (all *badgeCache) of(who entity.Ref) (b *badge, isRecent bool) {
 	return b, false
 }
 
-// grow adds to the weight of the recent generation, and ends it if it is full.
+// grow adds to the recent generation's weight, and rotates the generations if it is full.
 func (all *badgeCache) grow(dialogs int) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -91,7 +97,7 @@ func (all *badgeCache) grow(dialogs int) {
 	}
 }
 
-// ageBadges ends each generation that has lasted long enough.
+// ageBadges forces a cache rotation every generationTTL.
 func (w *Worker) ageBadges() {
 	for workgroup.Sleep(w.group.Context(), generationTTL) {
 		w.badges.grow(2 * maxCachedDialogs)

@@ -10,45 +10,48 @@ import (
 	"kith/internal/outbound"
 )
 
-// Config says how a tenant sends notifications. The zero value has Web Push.
+// Config holds a tenant's push notification settings. The zero value enables only Web Push.
 type Config struct {
-	// Wait is how long a message may stay unread before it is pushed. A conversation pushes at most once in this time.
-	// Default: 3s.
+	// Wait is how long a message can stay unread before a notification is sent. Each conversation triggers
+	// at most one notification per device in this interval. Default: 3s.
 	Wait time.Duration `toml:"wait"`
-	// Contact tells the services of Web Push whom to turn to: a mailto: or https: address. Default: the first of
-	// tls.domains, or an address that leads to nobody.
+	// Contact is a mailto: or https: URL at which Web Push services can reach the operator. Default: the
+	// first of tls.domains, or else a placeholder address.
 	Contact string `toml:"contact"`
-	// InsecureEndpoints allows endpoints of Web Push that are http, or that are not public. Every user can then make
-	// this server send requests inside its own network, so it is for tests. Default: false.
+	// InsecureEndpoints allows Web Push endpoints that use plain HTTP or private addresses. Use it only in
+	// tests: it lets any user make the server send requests to its internal network (SSRF). Default:
+	// false.
 	InsecureEndpoints bool `toml:"insecure_endpoints"`
-	// FCM reaches Android. Default: none.
+	// FCM configures notifications for Android devices. Default: none.
 	FCM FCM `toml:"fcm"`
-	// APNs reaches Apple's devices. Default: none.
+	// APNs configures notifications for Apple devices. Default: none.
 	APNs APNs `toml:"apns"`
-	// Webhook gets the notifications for all other vendors. Default: none.
+	// Webhook receives the notifications for all other push vendors. Default: none.
 	Webhook Webhook `toml:"webhook"`
 }
 
-// FCM is a project of Firebase Cloud Messaging.
+// FCM holds the credentials for a Firebase Cloud Messaging project.
 type FCM struct {
-	// KeyFile is the JSON key of a service account, which only its owner can read (mode 0600).
+	// KeyFile is the path to a service account's JSON key. The file must be readable only by its owner
+	// (mode 0600).
 	KeyFile string `toml:"key_file"`
 }
 
-// APNs is an app at the Apple Push Notification service.
+// APNs holds an app's settings for the Apple Push Notification service.
 type APNs struct {
-	// KeyFile is the .p8 file with the signing key, which only its owner can read (mode 0600).
+	// KeyFile is the path to the .p8 signing key. The file must be readable only by its owner (mode 0600).
 	KeyFile string `toml:"key_file"`
-	// KeyID and TeamID are those of the key.
+	// KeyID and TeamID identify the signing key and the Apple developer team that owns it.
 	KeyID  string `toml:"key_id"`
 	TeamID string `toml:"team_id"`
-	// Topic is the bundle id of the app.
+	// Topic is the app's bundle ID.
 	Topic string `toml:"topic"`
 	// Sandbox sends to development builds of the app. Default: false.
 	Sandbox bool `toml:"sandbox"`
 }
 
-// Webhook is a server of the tenant that passes notifications on. Its settings are those of outbound.Webhook.
+// Webhook configures a tenant's endpoint that relays notifications to devices. See outbound.Webhook for
+// the fields.
 type Webhook struct {
 	URL                      string `toml:"url"`
 	Secret                   string `toml:"secret"`
@@ -57,22 +60,22 @@ type Webhook struct {
 }
 
 const (
-	// defaultWait is long enough for an app that shows the conversation to mark a message as read.
+	// defaultWait gives an app that has the conversation open enough time to mark the message as read.
 	defaultWait = 3 * time.Second
-	// maxWait bounds it, because the events wait in memory.
+	// maxWait limits Config.Wait, because pending events are held in memory.
 	maxWait = 30 * time.Second
-	// noContact is there because some services refuse a request without any.
+	// noContact is a placeholder for Config.Contact, which some push services require.
 	noContact = "mailto:nobody@example.com"
 )
 
-// Validate reports everything that is wrong, one line each. Each line begins with a setting.
+// Validate returns an error with one line per invalid setting. Each line starts with the setting's key.
 func (c Config) Validate() error {
 	var errs []error
 	if c.Wait < 0 || c.Wait > maxWait {
-		errs = append(errs, fmt.Errorf("wait is %s; it must be at most %s", c.Wait, maxWait))
+		errs = append(errs, fmt.Errorf("wait is %s; it must be between 0 and %s", c.Wait, maxWait))
 	}
 	if c.Contact != "" && !strings.HasPrefix(c.Contact, "mailto:") && !strings.HasPrefix(c.Contact, "https://") {
-		errs = append(errs, errors.New("contact must begin with mailto: or https://"))
+		errs = append(errs, errors.New("contact must start with mailto: or https://"))
 	}
 	if a := c.APNs; a != (APNs{}) && (a.KeyFile == "" || a.KeyID == "" || a.TeamID == "" || a.Topic == "") {
 		errs = append(errs, errors.New("apns needs key_file, key_id, team_id and topic"))
@@ -85,13 +88,13 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// CheckFiles reads the files with keys. An error begins with a setting.
+// CheckFiles verifies that the key files are readable and valid. Errors start with the setting's key.
 func (c Config) CheckFiles() error {
 	_, err := c.providers(&httpClient{})
 	return err
 }
 
-// Offer returns what the tenant's devices can register.
+// Offer returns the providers for which the tenant's devices can register tokens.
 func (c Config) Offer() policy.PushProviders {
 	return policy.PushProviders{FCM: c.FCM.KeyFile != "", APNs: c.APNs.KeyFile != "", Webhook: c.Webhook.URL != "", PlainHTTP: c.InsecureEndpoints}
 }

@@ -9,24 +9,25 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A handshake takes milliseconds of CPU time, and a service that a user has made up can ask for one with each
-// notification. So new connections to all services that are not known share a rate. Real ones keep their connections.
+// New connections to unknown push services share one rate limit. A TLS handshake costs milliseconds of CPU
+// time, and a malicious endpoint could force one for every notification. Legitimate services keep their
+// connections open.
 const (
 	dialInterval = 50 * time.Millisecond
 	dialBurst    = 200
 )
 
-// unknownService marks the context of a request to such a service.
+// unknownService is the context key that marks a request to an unknown push service. See poolKey.isKnown.
 type unknownService struct{}
 
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// rateLimited returns a dialer that keeps that rate.
+// rateLimited wraps dial with the rate limit for connections to unknown push services.
 func (dial dialer) rateLimited(now func() time.Time) dialer {
 	dials, rate := ratelimit.NewBuckets[unknownService](), ratelimit.Rate{Each: dialInterval, Burst: dialBurst}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if ctx.Value(unknownService{}) != nil && dials.Take(unknownService{}, rate, now()) > 0 {
-			return nil, &net.OpError{Op: "dial", Err: errors.New("too many connections are made to services that are not known")}
+			return nil, &net.OpError{Op: "dial", Err: errors.New("connection rate limit exceeded for unknown push services")}
 		}
 		return dial(ctx, network, address)
 	}

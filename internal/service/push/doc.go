@@ -1,14 +1,16 @@
-// Package push delivers notifications by Web Push, FCM, APNs or a tenant's webhook. Feature push
-// decides which devices are notified.
+// Package push delivers notifications through Web Push, FCM, APNs or a tenant's webhook. Package
+// actors/feature/push decides which devices to notify.
 //
-// A [Worker] consumes the journal. It batches a conversation's events for a few seconds, and then
-// has each member with a push token record the pending notifications (rounds.go). That completes
-// the events: a row and a timer of the recipient now track each notification. So a slow provider
-// cannot block the journal, and a notification that is dropped here is retried.
+// A [Worker] consumes the journal. It batches a conversation's events for a few seconds, then runs a
+// round, which enqueues notifications on the entity of each member with a push token (rounds.go). The
+// events are then acknowledged, because each notification now has a durable row and a retry timer. As a
+// result, a slow provider cannot block the journal, and any notification that this package drops is
+// retried.
 //
-// Each device with pending notifications gets a sender (sender.go). The sender waits for a slot at
-// its provider (pools.go), has the notification composed, sends it and reports the outcome.
+// Each device with pending notifications gets a sender (sender.go). The sender waits for a slot at its
+// provider (pools.go), asks the user's entity to compose the notification, sends it and records the
+// outcome.
 //
-// Tokens and texts are never logged. Provider SDKs are not used: each delivery is one signed
-// request, and their HTTP clients would bypass the address checks of package outbound.
+// Tokens and message text are never logged. All requests, including those made by provider libraries, use
+// the transports of package outbound, so its address checks cannot be bypassed.
 package push

@@ -24,12 +24,12 @@ const (
 	fcmScope = "https://www.googleapis.com/auth/firebase.messaging"
 	// accessTokenMargin is how long before its expiry an access token is replaced.
 	accessTokenMargin = 5 * time.Minute
-	// maxCollapseKeys is the number that FCM keeps for a device. With more it would drop notifications.
+	// maxCollapseKeys is FCM's limit on collapse keys per device. Exceeding it would drop notifications.
 	maxCollapseKeys = 4
 )
 
-// fcm sends by version 1 of the HTTP API of Firebase Cloud Messaging. Messages have only data, because the app could
-// not take back a notification that the system has shown by itself.
+// fcm sends through the Firebase Cloud Messaging HTTP v1 API. It sends data-only messages, because the app
+// could not retract a notification that the OS displayed for it.
 type fcm struct {
 	net     *httpClient
 	url     string
@@ -55,13 +55,13 @@ func newFCM(net *httpClient, c FCM) (*fcm, error) {
 	f := &fcm{net: net, url: fcmURL, refreshing: make(semaphore, 1)}
 	a := &f.account
 	if json.Unmarshal(text, a) != nil || a.Project == "" || a.Email == "" {
-		return nil, errors.New("it is not the JSON key of a service account")
+		return nil, errors.New("not a service account JSON key")
 	}
 	if u, err := url.Parse(a.TokenURL); err != nil || u.Scheme != "https" {
-		return nil, errors.New("its token_uri must begin with https://")
+		return nil, errors.New("token_uri must start with https://")
 	}
 	if _, err := jwt.ParseRSAPrivateKeyFromPEM([]byte(a.Key)); err != nil {
-		return nil, errors.New("its private_key is no RSA key in PEM")
+		return nil, errors.New("private_key is not an RSA key in PEM format")
 	}
 	return f, nil
 }
@@ -72,7 +72,7 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 		return failure
 	}
 	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", p.ttl()/time.Second)}
-	if p.shows() { // FCM lowers the priority of an app whose urgent messages show nothing.
+	if p.shows() { // FCM penalizes apps whose high-priority messages display nothing.
 		android["priority"] = "HIGH"
 	}
 	if p.Tags <= maxCollapseKeys {
@@ -89,11 +89,11 @@ func (f *fcm) send(ctx context.Context, p *payload) sendResult {
 	switch code := fcmError(a.body); {
 	case code == "UNREGISTERED":
 		return a.asGone()
-	case code == "SENDER_ID_MISMATCH", code == "THIRD_PARTY_AUTH_ERROR": // Anybody can register a token of another project.
+	case code == "SENDER_ID_MISMATCH", code == "THIRD_PARTY_AUTH_ERROR": // Not a config error: users can register another project's token.
 	case a.status == http.StatusUnauthorized:
 		f.token.CompareAndSwap(token, nil)
 		return a.asUnauthorized()
-	case a.status == http.StatusForbidden, a.status == http.StatusNotFound: // A wrong project must not end all tokens.
+	case a.status == http.StatusForbidden, a.status == http.StatusNotFound: // A misconfigured project must not delete all tokens.
 		return a.asUnauthorized()
 	}
 	return a
@@ -134,7 +134,7 @@ func fcmError(body []byte) string {
 			Details []struct{ ErrorCode string }
 		}
 	}
-	_ = json.Unmarshal(body, &response) // Then there is no code.
+	_ = json.Unmarshal(body, &response) // A malformed body yields "".
 	for _, d := range response.Error.Details {
 		if d.ErrorCode != "" {
 			return d.ErrorCode

@@ -9,17 +9,18 @@ import (
 	"kith/actors/pb"
 )
 
-// How an attempt has ended, as a label of the metrics. Those without a response have the labels of outbound.Classify, and are retried.
+// These are the values of the outcome label. Attempts that get no response are labeled by
+// outbound.Classify and retried.
 const (
 	accepted     = "accepted"     // 2xx
-	gone         = "gone"         // the provider does not know the token, which is then deleted
-	refused      = "refused"      // 3xx or 4xx: the notification is dropped
-	unconfigured = "unconfigured" // the tenant no longer has the provider: it is dropped
-	throttled    = "throttled"    // 429: it is retried, not before Retry-After
-	serverError  = "broken"       // 5xx: the same
-	unauthorized = "unauthorized" // the provider does not accept the tenant's key: it is retried
-	overloaded   = "crowded"      // not tried, because too many were waiting: it is retried
-	interrupted  = "interrupted"  // the server was shutting down: it is retried
+	gone         = "gone"         // the token is no longer valid and is deleted
+	refused      = "refused"      // 3xx or 4xx; dropped
+	unconfigured = "unconfigured" // the provider is no longer configured; dropped
+	throttled    = "throttled"    // 429; retried after Retry-After
+	serverError  = "broken"       // 5xx; retried after Retry-After
+	unauthorized = "unauthorized" // the provider rejected the tenant's key; retried
+	overloaded   = "crowded"      // not sent because the queue was full; retried
+	interrupted  = "interrupted"  // the server was shutting down; retried
 )
 
 type metrics struct {
@@ -34,22 +35,22 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_push_attempts_total", Help: "Attempts to give a notification to a provider, by how they ended.",
+			Name: "kith_push_attempts_total", Help: "Push delivery attempts, by outcome.",
 		}, []string{"tenant", "provider", "outcome"}),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_push_attempt_seconds", Help: "How long a provider took for a notification.",
+			Name: "kith_push_attempt_seconds", Help: "Duration of push delivery attempts.",
 		}),
 		waiting: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_push_waiting", Help: "Devices whose notification is being sent or waits for room at its provider.",
+			Name: "kith_push_waiting", Help: "Devices with a notification in flight or waiting for a provider slot.",
 		}),
 		slowed: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_throttled_total", Help: "Notifications that wait because their device has had max_unanswered_pushes without connecting.",
+			Name: "kith_push_throttled_total", Help: "Notifications delayed because the device reached max_unanswered_pushes without connecting.",
 		}),
 		givenUp: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_dropped_total", Help: "Notifications that were dropped unsent: after a day, or because their device was owed 50 later ones.",
+			Name: "kith_push_dropped_total", Help: "Notifications dropped unsent because they were a day old or the device had 50 newer ones pending.",
 		}),
 		unread: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "kith_push_read_errors_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
+			Name: "kith_push_read_errors_total", Help: "Failed calls to a conversation or recipient while preparing notifications.",
 		}),
 		summaries: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_summaries_total", Help: "Conversations whose unread messages were counted for a badge.",

@@ -10,34 +10,41 @@ import (
 	"kith/actors/pb"
 )
 
-// Users choose the endpoints of Web Push, so there can be any number of providers that never answer. Only
-// one that has lately answered promptly gets many attempts at a time. All others of a tenant share a few. The operator's providers and the
-// services of the large browsers share nothing with them.
+// Users choose their Web Push endpoints, so an attacker can register any number of hosts that never
+// respond. A provider therefore gets high concurrency only after a recent prompt response. Until then it
+// is "unproven", and shares a few slots with the tenant's other unproven providers. Known providers (see
+// poolKey.isKnown) do not use those shared slots.
 const (
-	// maxInFlight bounds the attempts of all tenants.
+	// maxInFlight limits concurrent delivery attempts across all tenants.
 	maxInFlight = 384
-	// maxPerPool bounds those at one provider of a tenant. 64: one that answers in 50 ms gets 1,280 a second.
+	// maxPerPool limits a tenant's concurrent attempts per provider. At 50 ms per request, it allows 1,280
+	// notifications per second.
 	maxPerPool = 64
-	// maxToBrowsers bounds those of a tenant at all services of Web Push that are not known.
+	// maxToBrowsers limits a tenant's concurrent attempts across all responsive but unknown Web Push
+	// services.
 	maxToBrowsers = 128
-	// maxProbes bounds those at a provider that is new or does not answer, and maxUnproven those at all such of a tenant.
+	// maxProbes limits concurrent attempts per unproven provider, and maxUnproven limits their total per
+	// tenant.
 	maxProbes   = 2
 	maxUnproven = 16
-	// maxUnprovenPerUser bounds those of them that are for the devices of one person.
+	// maxUnprovenPerUser limits one user's concurrent attempts at unproven providers.
 	maxUnprovenPerUser = 2
-	// responsiveWithin is the time in which a provider that is well answers.
+	// responsiveWithin is the maximum latency at which a provider counts as responsive.
 	responsiveWithin = 3 * time.Second
-	// maxTimeouts is after how many attempts in a row that were not answered in that time a provider is unproven again.
+	// maxTimeouts is the number of consecutive slow or unanswered attempts after which a provider becomes
+	// unproven again.
 	maxTimeouts = 3
 
-	// maxSenders bounds the devices that wait here, each with a goroutine; maxWaitingPerPool bounds those of one
-	// provider, and maxUnprovenSenders those of a tenant whose providers are unproven. The timers of the others bring them again.
+	// These constants limit the sender goroutines: in total, per provider, and per tenant for unproven
+	// providers. Notifications over a limit are retried later by their timers.
 	maxSenders         = 16 << 10
 	maxWaitingPerPool  = 4 << 10
 	maxUnprovenSenders = 1 << 10
-	// slotTimeout bounds the wait for room. With attemptTimeout it is shorter than the time until the first reminder.
+	// slotTimeout limits the wait for a slot. Together with attemptTimeout, it must be shorter than the
+	// delay before the first retry.
 	slotTimeout = 15 * time.Second
-	// maxIdlePools is about the number of providers of which it is remembered that they answer.
+	// maxIdlePools is the approximate number of idle pools kept to remember that their providers are
+	// responsive.
 	maxIdlePools = 4 << 10
 )
 
@@ -47,11 +54,11 @@ type providerPool struct {
 	key           poolKey
 	slots, probes semaphore
 
-	// Worker.mu guards these.
+	// Worker.mu guards the fields below.
 	senders    int
-	responsive bool // one of its last attempts was answered in time
-	timeouts   int  // attempts since then
-	failing    bool // the log says so
+	responsive bool // a recent attempt got a prompt response
+	timeouts   int  // attempts since the last prompt response
+	failing    bool // used to log only changes in health
 }
 
 type poolKey struct {
@@ -60,7 +67,8 @@ type poolKey struct {
 	service  string
 }
 
-// edgeDomain is the domain of the service of Microsoft Edge. Its many hosts are one pool, or users could make up pools that are known.
+// edgeDomain is the domain of Microsoft Edge's push service. Its subdomains share one pool, so that users
+// cannot create unlimited known pools by inventing host names.
 const edgeDomain = ".notify.windows.com"
 
 func poolKeyOf(t entity.Tenant, to *pb.PushTarget) poolKey {
@@ -70,7 +78,8 @@ func poolKeyOf(t entity.Tenant, to *pb.PushTarget) poolKey {
 	return poolKey{t, to.Provider, to.Service}
 }
 
-// isKnown reports whether the operator or a maker of browsers runs the provider, so that no user can make it slow.
+// isKnown reports whether the provider is configured by the operator or run by a major browser vendor.
+// Users cannot control the latency of such providers.
 func (k poolKey) isKnown() bool {
 	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
 }
@@ -80,11 +89,12 @@ type semaphore chan struct{}
 
 // recipient is a user with active senders.
 type recipient struct {
-	senders  int // Worker.mu guards it
+	senders  int // guarded by Worker.mu
 	unproven semaphore
 }
 
-// enter counts a new sender, or reports that too many wait. w.mu is held.
+// enter assigns a new sender to its pool. It returns false if a sender limit has been reached. w.mu must
+// be held.
 func (w *Worker) enter(s *sender, key poolKey) bool {
 	pool := w.pools[key]
 	if pool == nil {
@@ -107,7 +117,7 @@ func (w *Worker) enter(s *sender, key poolKey) bool {
 	return true
 }
 
-// leave undoes enter. w.mu is held.
+// leave undoes enter. w.mu must be held.
 func (w *Worker) leave(s *sender) {
 	pool := s.pool
 	if s.unproven {
@@ -121,12 +131,13 @@ func (w *Worker) leave(s *sender) {
 	}
 }
 
-// acquireSlots waits until a sender may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
+// acquireSlots waits up to slotTimeout for the slots that an attempt needs. If ok is true, the caller must
+// call release afterward. The semaphores are acquired in this order:
 //
 //	responsive provider: pool.slots ▶ tenant.browsers ▶ inFlight
-//	unproven provider:   pool.slots ▶ pool.probes ▶ tenant.unproven ▶ inFlight
+//	unproven provider:   pool.slots ▶ recipient.unproven ▶ pool.probes ▶ tenant.unproven ▶ inFlight
 //
-// Before a probe it takes one of its recipient's slots. A known provider needs no place of the tenant or the receiver.
+// Known providers skip the tenant and recipient semaphores.
 func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	ctx, cancel := context.WithTimeout(w.group.Context(), slotTimeout)
 	defer cancel()
@@ -154,7 +165,7 @@ func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 			release()
 			return nil, false
 		}
-		if w.isResponsive(s.pool) { // An earlier probe has shown it, so all who wait behind this one go on together.
+		if w.isResponsive(s.pool) { // An earlier probe succeeded, so free the probe slots to unblock waiting senders.
 			for _, s := range taken[1:] {
 				<-s
 			}
@@ -176,11 +187,11 @@ func (w *Worker) isResponsive(pool *providerPool) bool {
 	return pool.responsive
 }
 
-// updateHealth notes how a provider has answered. It logs when one that the operator has configured begins to fail, and when it
-// works again. The others are only counted, because users could fill the log.
+// updateHealth records an attempt's result in the provider's pool, and logs when the provider starts
+// failing or recovers. Web Push failures are not logged, because users could flood the log with them.
 func (w *Worker) updateHealth(s *sender, a sendResult, took time.Duration) {
 	if a.dead && a.status == 0 {
-		return // It was not asked.
+		return // No request was sent.
 	}
 	pool := s.pool
 	w.mu.Lock()
@@ -195,9 +206,9 @@ func (w *Worker) updateHealth(s *sender, a sendResult, took time.Duration) {
 	switch {
 	case was == is || pool.key.provider == pb.PushAddress_WEB_PUSH:
 	case is:
-		w.deps.Log.Warn("a provider of notifications fails; they are retried", "tenant", s.tenant.name, "provider", label(pool.key.provider),
+		w.deps.Log.Warn("push provider failing; will retry", "tenant", s.tenant.name, "provider", label(pool.key.provider),
 			"outcome", a.outcome, "status", a.status, "error", a.err)
 	default:
-		w.deps.Log.Info("a provider of notifications works again", "tenant", s.tenant.name, "provider", label(pool.key.provider))
+		w.deps.Log.Info("push provider recovered", "tenant", s.tenant.name, "provider", label(pool.key.provider))
 	}
 }

@@ -16,15 +16,17 @@ import (
 )
 
 const (
-	// show is the type of a notification that is not taken back.
+	// show is the notification type that displays an alert, as opposed to retracting one.
 	show = "show"
-	// timeToLive is how long a provider keeps a notification for a device that is off. 28 d: the most that FCM allows.
+	// timeToLive is how long, by default, a provider keeps a notification for an offline device. It is
+	// FCM's maximum.
 	timeToLive = 28 * 24 * time.Hour
-	// maxResponseBytes bounds what is read of a response. An access token has at most 2 KB.
+	// maxResponseBytes limits how much of a response body is read. It is ample for an access token, which
+	// is at most 2 KB.
 	maxResponseBytes = 16 << 10
 )
 
-// A provider passes notifications on to devices.
+// A provider delivers notifications to devices through one push service.
 type provider interface {
 	send(ctx context.Context, p *payload) sendResult
 }
@@ -35,12 +37,12 @@ type payload struct {
 	target  deviceKey
 	tenant  string
 	text    []byte // the notification as JSON
-	counted bool   // its badge is known
+	counted bool   // whether Notification.Badge is valid
 }
 
 func (p *payload) shows() bool { return p.Notification.Type == show }
 
-// ttl is how long its provider is to keep it.
+// ttl returns how long the provider should keep the notification for an offline device.
 func (p *payload) ttl() time.Duration {
 	return cmp.Or(time.Duration(p.TtlSeconds)*time.Second, timeToLive)
 }
@@ -48,14 +50,14 @@ func (p *payload) ttl() time.Duration {
 // sendResult is the outcome of a delivery attempt.
 type sendResult struct {
 	outcome      string
-	status       int    // 0: there was no response
-	body         []byte // it may repeat the token
-	err          error  // for the log
+	status       int    // HTTP status, or 0 if there was no response
+	body         []byte // never log this: it may contain the push token
+	err          error  // safe to log
 	dead, retry  bool
 	afterSeconds uint32 // the provider's Retry-After
 }
 
-// providers reads the keys of the providers that are configured. An error begins with a setting.
+// providers creates the configured providers and loads their keys. Errors start with the setting's key.
 func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider, error) {
 	all := map[pb.PushAddress_Provider]provider{
 		pb.PushAddress_WEB_PUSH: &webPush{net: net, private: c.InsecureEndpoints, contact: cmp.Or(c.Contact, noContact)},
@@ -88,9 +90,10 @@ func newHTTPClient(deps Deps) *httpClient {
 	c := &httpClient{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
 	c.public.MaxIdleConnsPerHost, c.any.MaxIdleConnsPerHost = maxPerPool, maxPerPool
 	c.public.DialContext = dialer(c.public.DialContext).rateLimited(time.Now)
-	// Only the operator's providers get HTTP/2. A transport does not bound its idle connections, and users can name any number of hosts.
+	// Use HTTP/2 only for operator-configured providers. The transport does not limit idle HTTP/2
+	// connections, and users can register any number of hosts.
 	c.any.ForceAttemptHTTP2 = true
-	// Without pings, requests would go on waiting at a connection that has died unnoticed.
+	// Pings detect dead connections, on which requests would otherwise hang.
 	c.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
 	return c
 }
@@ -143,8 +146,8 @@ func (c *httpClient) roundTrip(req *http.Request, private bool) sendResult {
 		return a
 	}
 	a := sendResult{status: resp.StatusCode}
-	a.body, _ = io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // The status decides.
-	_ = resp.Body.Close()                                               // At worst the connection is lost.
+	a.body, _ = io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // The status is enough if the read fails.
+	_ = resp.Body.Close()                                               // At worst, the connection is not reused.
 	switch {
 	case a.status >= 200 && a.status <= 299:
 		a.outcome = accepted
@@ -159,17 +162,18 @@ func (c *httpClient) roundTrip(req *http.Request, private bool) sendResult {
 	return a
 }
 
-// asGone says that the provider does not know the token.
+// asGone marks the push token as invalid, so that it is deleted.
 func (a sendResult) asGone() sendResult {
 	a.outcome, a.dead, a.retry = gone, true, false
 	return a
 }
 
-// asUnauthorized says that the operator has to mend something, after which the notification is still wanted.
+// asUnauthorized marks the result as a configuration error. The notification is retried, so it can be
+// delivered once the operator fixes the problem.
 func (a sendResult) asUnauthorized() sendResult {
-	a.outcome, a.retry, a.err = unauthorized, true, errors.New("the provider does not accept the key or the settings")
+	a.outcome, a.retry, a.err = unauthorized, true, errors.New("provider rejected the key or settings")
 	return a
 }
 
-// failed is the answer for a request that could not be made.
+// failed returns the retryable result for a request that could not be sent.
 func failed(err error) sendResult { return sendResult{outcome: serverError, retry: true, err: err} }

@@ -97,7 +97,7 @@ func TestFCM_RequestFormat(t *testing.T) {
 	if fx.counted("fcm", unauthorized, 1); !fx.registered("cat") {
 		t.Error("a wrong project has ended a token")
 	}
-	if log := fx.logged.String(); !strings.Contains(log, "a provider of notifications fails") || strings.Contains(log, "APA91") {
+	if log := fx.logged.String(); !strings.Contains(log, "push provider failing") || strings.Contains(log, "APA91") {
 		t.Errorf("the log is %q, want a warning without a token", log)
 	}
 }
@@ -174,12 +174,12 @@ func TestWebhook_SignedWithTotalBadge(t *testing.T) {
 func TestConfig_Invalid(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]Config{
-		"wait is":                  {Wait: maxWait + 1},
-		"contact must":             {Contact: "help@acme.example"},
-		"apns needs":               {APNs: APNs{Topic: "example.acme"}},
-		"webhook.url is http":      {Webhook: Webhook{URL: "http://acme.example"}},
-		"fcm.key_file: it is not":  {FCM: FCM{KeyFile: inFile(t, "{}")}},
-		"apns.key_file: it is not": {APNs: APNs{KeyFile: inFile(t, "key"), KeyID: "k", TeamID: "t", Topic: "a"}},
+		"wait is":                           {Wait: maxWait + 1},
+		"contact must":                      {Contact: "help@acme.example"},
+		"apns needs":                        {APNs: APNs{Topic: "example.acme"}},
+		"webhook.url uses unencrypted http": {Webhook: Webhook{URL: "http://acme.example"}},
+		"fcm.key_file: not a":               {FCM: FCM{KeyFile: inFile(t, "{}")}},
+		"apns.key_file: not a":              {APNs: APNs{KeyFile: inFile(t, "key"), KeyID: "k", TeamID: "t", Topic: "a"}},
 	} {
 		if err := cmp.Or(c.Validate(), c.CheckFiles()); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("the error is %v, want %q", err, want)

@@ -12,13 +12,16 @@ import (
 )
 
 const (
-	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
+	// maxRounds is the number of conversations fanned out concurrently. A round spends most of its time
+	// waiting for a commit.
 	maxRounds = 32
-	// flushThreshold is the number of waiting events from which on rounds begin at once, so that the consumer does not fall behind.
+	// flushThreshold is the number of queued events above which rounds skip the batching delay, so that
+	// the consumer does not fall behind.
 	flushThreshold = entity.MaxConcurrentEvents / 2
-	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
+	// youngPart sets a message's minimum delay to Config.Wait / youngPart. Newer messages are left for the
+	// next round.
 	youngPart = 3
-	// overloadPause is the time until a round is repeated that the server had no room for.
+	// overloadPause is the backoff before retrying a round that failed because the server was overloaded.
 	overloadPause = time.Second
 )
 
@@ -29,27 +32,28 @@ type eventQueue struct {
 	wait   time.Duration
 	events []event
 
-	// A round that the server had no room for goes on with the same events, at the same page of members. Only that round uses these.
+	// again and cursor are the event count and member cursor at which an overloaded round resumes. Only
+	// the queue's current round accesses them.
 	again  int
 	cursor uint64
 }
 
 type event struct {
 	seq       uint64
-	sent      bool // it is a new message
+	sent      bool // true for MessageSent
 	arrivedAt time.Time
 	done      func(error)
-	epoch     uint64 // Worker.epoch when it came
+	epoch     uint64 // Worker.epoch on arrival
 }
 
-// Wants implements host.Consumer. The host leaves out the tenants in which nobody has ever had a token.
+// Wants implements host.Consumer. The host already skips tenants that have never had a push token.
 func (*Worker) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Consumer.
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	if e.Type == w.givenUpType {
 		w.metrics.givenUp.Inc()
-		go done(nil) // It ends when done returns.
+		go done(nil) // The goroutine exits when done returns.
 		return
 	}
 	w.mu.Lock()
@@ -69,10 +73,10 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	}
 }
 
-// Yield drops the events that wait, because another node leads now and handles them.
+// Yield drops the queued events. Call it when another node becomes the leader and takes them over.
 func (w *Worker) Yield() { w.epoch.Add(1) }
 
-// schedule lets the next round of a queue begin after a time. w.mu is held.
+// schedule starts q's next round after a delay, or immediately if there is a backlog. w.mu must be held.
 func (w *Worker) schedule(q *eventQueue, after time.Duration) {
 	if after <= 0 || w.events > flushThreshold {
 		after = 0
@@ -96,7 +100,7 @@ func (w *Worker) runRounds() {
 	}
 }
 
-// round handles the events of a queue that have waited long enough.
+// round processes q's due events.
 func (w *Worker) round(q *eventQueue) {
 	events := w.dueEvents(q)
 	err := w.group.Try(func() error {
@@ -124,7 +128,8 @@ func (w *Worker) round(q *eventQueue) {
 	w.completeEvents(q, len(events))
 }
 
-// dueEvents returns the first event of a queue, and those after it that are old enough.
+// dueEvents returns the events for q's next round: the oldest event, plus any others that have waited the
+// minimum delay.
 func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,7 +140,8 @@ func (w *Worker) dueEvents(q *eventQueue) []event {
 	return q.events[:n:n]
 }
 
-// completeEvents removes the first events of a queue.
+// completeEvents removes the given number of events from the front of q, and schedules another round if
+// any remain.
 func (w *Worker) completeEvents(q *eventQueue, events int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -167,7 +173,7 @@ func newsOf(events []event) *pb.PushLogRange {
 	return news
 }
 
-// tellMembers lets each member whom news may concern note what their devices are owed.
+// tellMembers enqueues notifications for every member affected by news, one page of members at a time.
 func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 	for of := q.ref; ; {
 		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: q.cursor}))
@@ -183,7 +189,8 @@ func (w *Worker) tellMembers(q *eventQueue, news *pb.PushLogRange) error {
 	}
 }
 
-// tellPage makes its calls together, so that they share a commit. One that is refused for good stops no other.
+// tellPage enqueues notifications for users concurrently, so that the calls share a commit. It returns
+// only transient errors; a permanent error skips that user.
 func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) (failure error) {
 	results := make([]invoke.Future, len(users))
 	for i, user := range users {
@@ -203,7 +210,7 @@ func (w *Worker) tellPage(of entity.Ref, news *pb.PushLogRange, users []string) 
 	return failure
 }
 
-// sendDue sends what a user's devices are owed.
+// sendDue dispatches the notifications that are due on a user's devices.
 func (w *Worker) sendDue(user entity.Ref) error {
 	due, err := await[*pb.DuePushResponse](w, w.start(user.Tenant, "", &pb.DuePushRequest{User: user.ID}))
 	if err == nil {

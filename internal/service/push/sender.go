@@ -10,7 +10,7 @@ import (
 	"kith/actors/pb"
 )
 
-// attemptTimeout bounds an attempt, with the request for an access token if it needs one.
+// attemptTimeout limits one delivery attempt, including any access token request.
 const attemptTimeout = 10 * time.Second
 
 // deviceKey identifies a device with pending notifications.
@@ -26,8 +26,8 @@ type sender struct {
 	tenant    *tenant
 	pool      *providerPool
 	recipient *recipient
-	unproven  bool           // it is counted in tenant.unprovenSenders
-	pending   *pb.PushTarget // more was owed while it worked; Worker.mu guards it
+	unproven  bool           // counted in tenant.unprovenSenders
+	pending   *pb.PushTarget // set if more notifications became due while running; guarded by Worker.mu
 }
 
 // dispatch starts a sender for each device that has none.
@@ -39,7 +39,8 @@ func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	}
 }
 
-// startSender starts a sender, or tells the one that the device has to go on. w.mu is held.
+// startSender starts a sender for a device. If one is already running, it is restarted when it exits. w.mu
+// must be held.
 func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
 	if s := w.senders[e]; s != nil {
 		s.pending = target
@@ -53,7 +54,7 @@ func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
 	default:
 		w.senders[e] = s
 		w.metrics.waiting.Inc()
-		w.group.Go(func() { w.run(s) }) // It ends when nothing is due, or with Stop.
+		w.group.Go(func() { w.run(s) }) // Exits when no notification is due, or on Stop.
 	}
 }
 
@@ -90,7 +91,8 @@ func (w *Worker) removeSender(s *sender) {
 	}
 }
 
-// attempt has the next notification composed, and sends it. It returns what the receiver has to record, or nil.
+// attempt composes and sends the device's next notification. It returns the result to record on the user's
+// entity, or nil if there is none.
 func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device}))
 	if err != nil {
@@ -100,7 +102,8 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 		return nil
 	}
 	if to := composed.Target; s.pool.key != poolKeyOf(s.deviceKey.tenant, to) {
-		// The device has another token now. Its provider must not use the room of this one, or spoil its name.
+		// The device has switched providers. Dispatch again, so that the new provider does not use this
+		// pool's slots or affect its health.
 		w.dispatch(s.deviceKey.tenant, s.user, []*pb.PushTarget{to})
 		return nil
 	}
@@ -131,7 +134,7 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	return report
 }
 
-// buildPayload translates a notification, and adds the badge: the number that the app itself shows.
+// buildPayload translates a notification and adds the unread count for the app's badge.
 func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payload {
 	n, phrase := composed.Notification, composed.Phrase
 	if translate := w.translators[composed.Language]; translate != nil && phrase != "" {
@@ -140,11 +143,12 @@ func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payl
 	n.Body += phrase
 	var counted bool
 	n.Badge, counted = w.badgeOf(s.deviceKey)
-	text, _ := compact(n) // It has only strings and numbers.
+	text, _ := compact(n) // Encoding strings and numbers cannot fail.
 	return &payload{ComposePushResponse: composed, tenant: s.tenant.name, target: s.deviceKey, text: text, counted: counted}
 }
 
-// compact returns JSON in which "<" takes one byte and not six, or a text full of them would be too long for the providers.
+// compact encodes v as JSON without HTML escaping. Escaping expands "<" to 6 bytes, which could exceed the
+// providers' payload limits.
 func compact(v any) ([]byte, error) {
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)

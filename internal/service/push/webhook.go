@@ -13,7 +13,8 @@ import (
 	"kith/internal/outbound"
 )
 
-// webhook sends to a server of the tenant, in the format of Standard Webhooks. It answers 410 for a token that is dead.
+// webhook posts notifications to a tenant's endpoint in the Standard Webhooks format. The endpoint
+// responds with 410 if a token is no longer valid.
 type webhook struct {
 	net  *httpClient
 	hook outbound.Webhook
@@ -42,7 +43,8 @@ func (w *webhook) send(ctx context.Context, p *payload) sendResult {
 	}
 }
 
-// deliveryID is the same in each attempt at the same notification.
+// deliveryID returns an ID that is stable across retries, so that the endpoint can deduplicate
+// notifications.
 func deliveryID(p *payload) string {
 	const idBytes = 16
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.target.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.PendingSince))

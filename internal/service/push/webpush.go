@@ -21,7 +21,7 @@ import (
 const (
 	// padToBytes hides the exact length of a notification from the push service.
 	padToBytes = 256
-	// overheadBytes is the header and the authentication tag of a message (RFC 8291, section 4).
+	// overheadBytes is the size of a message's header and authentication tag (RFC 8291, section 4).
 	overheadBytes = 86 + 16
 )
 
@@ -80,7 +80,7 @@ func (w *webPush) post(c *http.Client, endpoint *url.URL, p *payload) error {
 	return err
 }
 
-// headerCheck refuses a request with a header that the register of data processors does not list.
+// headerCheck rejects requests with a header that processors.WebPush does not declare.
 type headerCheck struct{ client *http.Client }
 
 func (h headerCheck) Do(req *http.Request) (*http.Response, error) {

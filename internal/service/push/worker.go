@@ -20,77 +20,78 @@ import (
 	"kith/internal/workgroup"
 )
 
-// ConsumerName is the name under which a Worker follows the journal.
+// ConsumerName identifies the Worker as a journal consumer.
 const ConsumerName = "push"
 
 const (
-	// MaxConnections is the maximum number of connections that a Worker has open: those in use, and the idle ones of
-	// both transports.
+	// MaxConnections is the maximum number of connections that a Worker holds, both active and idle.
 	MaxConnections = maxInFlight + 2*outbound.MaxIdleConnections
 
-	// stopGrace is how long attempts may go on when the server shuts down. One that is cut off is made again.
+	// stopGrace is how long in-flight attempts can continue during shutdown. Interrupted attempts are
+	// retried later.
 	stopGrace = time.Second
 )
 
-// Deps has what a Worker needs.
+// Deps holds a Worker's dependencies.
 type Deps struct {
 	Registry *entity.Registry
 	Secret   entity.Secret
-	Tenants  map[string]Config // by name; validated
-	Version  string            // of the server, for the User-Agent header
-	Now      func() time.Time  // the time in signatures
+	Tenants  map[string]Config // by tenant name; must be validated
+	Version  string            // server version for the User-Agent header
+	Now      func() time.Time  // clock for request signatures
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 }
 
-// A Node runs the calls of a Worker. host.Host is one.
+// A Node executes a Worker's entity calls. host.Host implements it.
 type Node interface {
 	invoke.Node
-	// WithView calls look with a View of somebody's own entity, and waits until it returns.
+	// WithView calls look with a View of the caller's user entity, and blocks until look returns.
 	WithView(who entity.Caller, look func(v *entity.View)) *entity.Error
 }
 
-// A Worker sends the notifications of all tenants. It implements host.Consumer. Events wait until Serve is called.
+// A Worker sends push notifications for all tenants. It implements host.Consumer. Events are queued until
+// Serve is called.
 type Worker struct {
 	deps           Deps
 	net            *httpClient
 	metrics        *metrics
 	byName         map[string]*tenant
 	translators    map[string]func(string) string // by language
-	sentType       uint32                         // the number of MessageSent
-	givenUpType    uint32                         // and that of PushGivenUp
+	sentType       uint32                         // event type of MessageSent
+	givenUpType    uint32                         // event type of PushGivenUp
 	badges         badgeCache
 	node           Node // set by Serve
 	inFlight       semaphore
-	ready          chan *eventQueue // queues whose round can begin; each has an event, so there is always room
+	ready          chan *eventQueue // queues due for a round; sized so that sends never block
 	attemptTimeout time.Duration
 
 	group *workgroup.Group
 
-	epoch atomic.Uint64 // counts the calls of Yield
+	epoch atomic.Uint64 // incremented by Yield
 
 	mu      sync.Mutex // guards the fields below
 	tenants map[entity.Tenant]*tenant
 	queues  map[entity.Ref]*eventQueue
-	events  int // in all queues
+	events  int // total across all queues
 	senders map[deviceKey]*sender
 	pools   map[poolKey]*providerPool
 }
 
-// A tenant has what the Worker knows of one.
+// tenant holds one tenant's providers and concurrency limits.
 type tenant struct {
 	name            string
 	wait            time.Duration
 	providers       map[pb.PushAddress_Provider]provider
 	web             *webPush
-	browsers        semaphore // attempts at services of Web Push that answer
-	unproven        semaphore // attempts at providers that are new or do not answer
-	unprovenSenders int       // senders that wait for these; Worker.mu guards it
+	browsers        semaphore // limits attempts at responsive but unknown Web Push services
+	unproven        semaphore // limits attempts at new or unresponsive providers
+	unprovenSenders int       // senders for unproven providers; guarded by Worker.mu
 
-	recipients map[string]*recipient // by user id; Worker.mu guards it
+	recipients map[string]*recipient // by user ID; guarded by Worker.mu
 }
 
-// New reads the keys of the providers.
+// New returns a Worker. It fails if a provider's key cannot be loaded or the metrics cannot be registered.
 func New(deps Deps) (*Worker, error) {
 	w := &Worker{
 		deps: deps, net: newHTTPClient(deps), byName: map[string]*tenant{}, attemptTimeout: attemptTimeout,
@@ -111,7 +112,7 @@ func New(deps Deps) (*Worker, error) {
 	}
 	var err error
 	w.metrics, err = newMetrics(deps.Metrics)
-	for _, t := range w.byName { // So that the alert has something to divide by.
+	for _, t := range w.byName { // Initialize the series, so that the failure rate alert has a denominator.
 		for kind := range t.providers {
 			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
 		}
@@ -124,7 +125,7 @@ func numberOf(event proto.Message) uint32 {
 	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
 }
 
-// Serve begins to send. Call it once.
+// Serve starts sending notifications in the background. It must be called only once.
 func (w *Worker) Serve(node Node) {
 	tenants := map[entity.Tenant]*tenant{}
 	for name, t := range w.byName {
@@ -141,13 +142,13 @@ func (w *Worker) Serve(node Node) {
 	w.group.Go(w.ageBadges)
 }
 
-// Stop ends all work. Events that wait are not reported as done, so they come again after the next start.
+// Stop shuts down the Worker. Queued events are not acknowledged, so they are redelivered after a restart.
 func (w *Worker) Stop(ctx context.Context) {
 	w.group.Stop(ctx, stopGrace)
 	w.net.close()
 }
 
-// start makes a call of the server, as a user or, without one, in nobody's name.
+// start starts an internal call on behalf of user, or as the server itself if user is empty.
 func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.Future {
 	caller := entity.Caller{Tenant: t}
 	if user != "" {
@@ -156,7 +157,7 @@ func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.F
 	return invoke.Start(w.node, w.deps.Registry, caller, req)
 }
 
-// await returns the reply of a call.
+// await waits for a call's reply, or for the shutdown grace period to end.
 func await[Resp proto.Message](w *Worker, call invoke.Future) (Resp, error) {
 	return invoke.Await[Resp](w.group.GraceContext(), call)
 }
