@@ -1,9 +1,9 @@
-// Package kith is a server for social messengers. To add features to the server, write a main
-// function that names them:
+// Package kith is a server for social messaging apps. To build a server with custom features, pass them to
+// Main:
 //
 //	func main() { kith.Main(todos.Feature) }
 //
-// docs/example is such a server. Package kith/actors/feature describes how to write a
+// See docs/example for a complete custom server, and package kith/actors/feature for how to write a
 // feature.
 package kith
 
@@ -12,6 +12,6 @@ import (
 	"kith/internal/cli"
 )
 
-// Main runs the whole program: the server and its tools, with the given features in addition
-// to its own. After an error it exits.
+// Main runs the kith command with the given features in addition to the built-in ones. If the command
+// fails, Main exits the process.
 func Main(features ...entity.Feature) { cli.Main(features...) }

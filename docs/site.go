@@ -117,8 +117,8 @@ func (s *site) services() (all []*service) {
 	return all
 }
 
-// usualFields holds default descriptions for common fields that have no comment in the .proto file.
-var usualFields = map[protoreflect.Name]string{
+// defaultFieldComments holds default descriptions for common fields that have no comment in the .proto file.
+var defaultFieldComments = map[protoreflect.Name]string{
 	"request_id":      "An idempotency key of up to 64 bytes. Use a new value for each command, and reuse it for retries. Over HTTP, you can send the Idempotency-Key header instead.",
 	"conversation_id": "The ID of the conversation.",
 	"user_id":         "The ID of the user, which is the `sub` claim of their tokens.",
@@ -128,7 +128,7 @@ var usualFields = map[protoreflect.Name]string{
 // comment returns the doc comment of d without the leading name: "Send sends a message" becomes "Sends a
 // message".
 func (s *site) comment(d protoreflect.Descriptor) string {
-	comment := cmp.Or(s.comments[d.FullName()], usualFields[d.Name()])
+	comment := cmp.Or(s.comments[d.FullName()], defaultFieldComments[d.Name()])
 	rest, named := strings.CutPrefix(comment, string(d.Name())+" ")
 	if verb, _, _ := strings.Cut(rest, " "); named && strings.HasSuffix(verb, "s") {
 		return withoutSubject(rest)

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// usualAddress is the base URL in code snippets. docs.js replaces it with the page's origin, because a
+// defaultBaseURL is the base URL in code snippets. docs.js replaces it with the page's origin, because a
 // server behind a proxy may not know its public URL.
-const usualAddress = "http://127.0.0.1:8000"
+const defaultBaseURL = "http://127.0.0.1:8000"
 
 // samples holds the JSON values for example requests, keyed by field name and type.
 var samples = map[string]string{
@@ -82,7 +82,7 @@ func (m *method) Snippets() []snippet {
 			return m.Open && strings.Contains(line, "Authorization") ||
 				!m.Retried() && (strings.Contains(line, "Idempotency-Key") || strings.Contains(line, "crypto/rand"))
 		})
-		all[i].Code = fmt.Sprintf(strings.Join(lines, "\n"), usualAddress+"/v1/"+m.Name, m.Example())
+		all[i].Code = fmt.Sprintf(strings.Join(lines, "\n"), defaultBaseURL+"/v1/"+m.Name, m.Example())
 	}
 	return all
 }

@@ -119,8 +119,8 @@ func (b *Background) Mark() error {
 // since Mark.
 func (b *Background) LongestStall() (longest time.Duration, err error) {
 	for since, answered := b.pool.now(), false; err == nil && !answered; time.Sleep(b.plan.Pace) {
-		if time.Duration(b.pool.now()-since) > Stragglers {
-			return 0, fmt.Errorf("no new message was acknowledged for %v", Stragglers)
+		if time.Duration(b.pool.now()-since) > DrainTimeout {
+			return 0, fmt.Errorf("no new message was acknowledged for %v", DrainTimeout)
 		}
 		err = b.onLoop(func() { answered, longest = b.newest >= since, time.Duration(b.silence) })
 	}
@@ -140,7 +140,7 @@ func (b *Background) Drain() (err error) {
 		}
 		b.over = owed > 0
 	}
-	for end := time.Now().Add(Stragglers); ; time.Sleep(b.plan.Pace) {
+	for end := time.Now().Add(DrainTimeout); ; time.Sleep(b.plan.Pace) {
 		switch err := b.onLoop(look); {
 		case err != nil:
 			return err
@@ -149,7 +149,7 @@ func (b *Background) Drain() (err error) {
 		case owed == 0:
 			return nil
 		case time.Now().After(end):
-			return fmt.Errorf("%d acks and deliveries are still missing after %v", owed, Stragglers)
+			return fmt.Errorf("%d acks and deliveries are still missing after %v", owed, DrainTimeout)
 		}
 	}
 }

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// Stragglers is how long a run waits for in-flight messages after it stops sending.
-	Stragglers = 30 * time.Second
+	// DrainTimeout is how long a run waits for in-flight messages after it stops sending.
+	DrainTimeout = 30 * time.Second
 	// WatchedAbove is the largest group whose members receive its events without a
 	// subscription.
 	WatchedAbove = 500
@@ -406,12 +406,12 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	}
 }
 
-// askEvery is the polling interval of await.
-const askEvery = 10 * time.Millisecond
+// pollInterval is the polling interval of await.
+const pollInterval = 10 * time.Millisecond
 
 // await polls reached on the event loop until it returns true or the timeout expires.
 func (l *load) await(ctx context.Context, timeout time.Duration, reached func() bool) (ok bool, err error) {
-	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
 		if err = l.pool.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {
 			return ok, err
 		}
@@ -425,7 +425,7 @@ func (l *load) drain(ctx context.Context) error {
 	}
 	l.drained = true
 	l.plan.Progress.Clear()
-	_, err := l.await(ctx, Stragglers, func() bool {
+	_, err := l.await(ctx, DrainTimeout, func() bool {
 		l.over = true
 		return !slices.ContainsFunc(l.all, func(c *simclient.Conversation) bool { return c.Checker.Outstanding() != 0 })
 	})
@@ -457,7 +457,7 @@ func (r *Report) verdict() error {
 		return fmt.Errorf("%w\n  %s", deliveryError{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
-		return exit.Errorf(exit.Server, "%d messages were not acknowledged within %v", r.Sent-r.Acked, Stragglers)
+		return exit.Errorf(exit.Server, "%d messages were not acknowledged within %v", r.Sent-r.Acked, DrainTimeout)
 	}
 	return nil
 }

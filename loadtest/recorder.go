@@ -66,9 +66,9 @@ func (r *Recorder) start(samplers ...func(context.Context)) {
 	}
 }
 
-// undisturbed lists the workloads that skip per-second scraping. A scrape allocates memory and costs the
+// unscrapedLoads lists the workloads that skip per-second scraping. A scrape allocates memory and costs the
 // server 2 ms of CPU, which would distort these light workloads.
-var undisturbed = []string{"idle", "sockets", "connect", "push", "assistant"}
+var unscrapedLoads = []string{"idle", "sockets", "connect", "push", "assistant"}
 
 // Watch sets the server to monitor. By default, the server is assumed to run in this process.
 func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
@@ -84,7 +84,7 @@ func (r *Recorder) Watch(ctx context.Context, s *Server, load string) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.server, r.local, r.scrapes = s, local, !slices.Contains(undisturbed, load)
+	r.server, r.local, r.scrapes = s, local, !slices.Contains(unscrapedLoads, load)
 	r.copyNodes()
 }
 

@@ -28,11 +28,11 @@ const (
 	maxSleep = 20 * time.Millisecond
 	// maxTurn limits a task's runs per tick, so that reads are not starved.
 	maxTurn = 2048
-	// punctual is the highest p99 lag at which the load generator counts as on schedule.
-	punctual = 10 * time.Millisecond
-	// hopeless is the lag at which a run is aborted, because its results would no longer reflect the
+	// onScheduleLag is the highest p99 lag at which the load generator counts as on schedule.
+	onScheduleLag = 10 * time.Millisecond
+	// maxScheduleLag is the lag at which a run is aborted, because its results would no longer reflect the
 	// server.
-	hopeless = 5 * time.Second
+	maxScheduleLag = 5 * time.Second
 	// catchUp is how long the send backlog may take to drain after the schedule ends.
 	catchUp = 10 * time.Second
 )
@@ -105,7 +105,7 @@ func (l *load) write(p *simclient.User, due int64) {
 // beginSchedule starts the load's periodic tasks. The default task sends messages at Plan.Rate. The caller
 // must call stop.
 func (l *load) beginSchedule(ctx context.Context) *schedule {
-	s := &schedule{pool: l.pool, maxLate: cmp.Or(l.plan.maxLate, hopeless), tasks: l.tasks, begun: l.pool.now(), late: simclient.NewHistogram()}
+	s := &schedule{pool: l.pool, maxLate: cmp.Or(l.plan.maxLate, maxScheduleLag), tasks: l.tasks, begun: l.pool.now(), late: simclient.NewHistogram()}
 	if s.tasks == nil {
 		var senders []*simclient.User
 		for _, c := range l.all {
@@ -216,6 +216,6 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) err
 		last.times.Acked.Merge(rest.Acked)
 		last.times.Delivered.Merge(rest.Delivered)
 		r.LateP99Ms, r.LateMaxMs = float64(s.late.ValueAtQuantile(99))/1e3, float64(s.late.Max())/1e3
-		r.Kept = r.LateP99Ms <= float64(punctual.Milliseconds())
+		r.Kept = r.LateP99Ms <= float64(onScheduleLag.Milliseconds())
 	})
 }

@@ -83,8 +83,8 @@ func TestOpenLoop_ReportsLateness(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.tasks = []periodicTask{l.sendTask(1000, l.users()), {rate: 10, do: func(int64) { time.Sleep(3 * punctual) }}}
-	l.plan.Duration = 25 * punctual
+	l.tasks = []periodicTask{l.sendTask(1000, l.users()), {rate: 10, do: func(int64) { time.Sleep(3 * onScheduleLag) }}}
+	l.plan.Duration = 25 * onScheduleLag
 	r, err := l.run(t.Context())
 	if err != nil {
 		t.Fatal(err)

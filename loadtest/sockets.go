@@ -15,9 +15,9 @@ import (
 const (
 	// million is the connection count that the report extrapolates to.
 	million = 1_000_000
-	// fewestToCompute is the minimum number of sockets per node for extrapolation. Below it, memory growth
+	// minSocketsToProject is the minimum number of sockets per node for extrapolation. Below it, memory growth
 	// is mostly noise.
-	fewestToCompute = 5000
+	minSocketsToProject = 5000
 	// connectedAtOnce is the number of users that a worker connects per command.
 	connectedAtOnce = 1000
 	// metricSessions counts the sessions of a node.
@@ -189,8 +189,8 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
 	r.More.Row("per idle socket", result.Cost("kernel_memory_per_connection", "kernel memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
 	r.More.Row("all idle sockets", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
-	if all.sockets < fewestToCompute*nodes || each <= 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.", fewestToCompute))
+	if all.sockets < minSocketsToProject*nodes || each <= 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.", minSocketsToProject))
 		return
 	}
 	if math.IsNaN(kernel) {

@@ -25,8 +25,8 @@ const (
 	tokenTTL = 24 * time.Hour
 	// stopTimeout is how long a child process gets to exit before it is killed.
 	stopTimeout = 20 * time.Second
-	// otherFiles is the default http.max_conns of a spawned server. Only the files workload needs more.
-	otherFiles = 16
+	// defaultHTTPConns is the default http.max_conns of a spawned server. Only the files workload needs more.
+	defaultHTTPConns = 16
 )
 
 // A Child is a server process spawned by this package. The caller must call Stop.
@@ -91,7 +91,7 @@ func Spawn(ctx context.Context, program, dir string, connections int, raw, secur
 // SpawnedSettings returns the settings that Spawn always applies, apart from addresses and connection
 // limits.
 func SpawnedSettings() []string {
-	return []string{"tenants." + Tenant + ".profile=bench", fmt.Sprint("http.max_conns=", otherFiles)}
+	return []string{"tenants." + Tenant + ".profile=bench", fmt.Sprint("http.max_conns=", defaultHTTPConns)}
 }
 
 // serve starts the server process and records its addresses.

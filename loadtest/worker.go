@@ -187,7 +187,7 @@ func (w *worker) driveFrom(ctx context.Context, start time.Time) (done commandRe
 		return done, err
 	}
 	late := w.now().Sub(start)
-	if late > hopeless {
+	if late > maxScheduleLag {
 		return done, exit.Errorf(exit.Process, "started %v after the other processes", late.Round(time.Millisecond))
 	}
 	end := w.followAlone()

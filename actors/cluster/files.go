@@ -83,7 +83,7 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 // HashCheck reports whether a SHA-256 hash matches an object. A nil HashCheck accepts any hash.
 type HashCheck = func(hash []byte) (bool, error)
 
-var errChanged = errors.New("the peer's copy of the object is corrupted")
+var errCorruptedCopy = errors.New("the peer's copy of the object is corrupted")
 
 // storeCopy verifies and stores an object received from a peer.
 func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
@@ -105,7 +105,7 @@ func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, leng
 	}
 	if fits != nil {
 		if right, err := fits(hash.Sum(nil)); !right {
-			return cmp.Or(err, errChanged)
+			return cmp.Or(err, errCorruptedCopy)
 		}
 	}
 	return f.Store.Put(ctx, name, file.Name())
@@ -230,11 +230,11 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 			}
 		}
 		cancel()
-		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, errChanged); !lacks[p.id] && resp != nil {
+		if lacks[p.id] = statusOf(err) == http.StatusNotFound || errors.Is(err, errCorruptedCopy); !lacks[p.id] && resp != nil {
 			errs = append(errs, err) // This peer has the object, so do not report it as missing.
 		}
 	}
-	if len(errs) > 1 || g.machine.membership.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
+	if len(errs) > 1 || g.machine.membership.Load().quorumMargin(func(id uint64) bool { return lacks[id] }) < 0 {
 		return errors.Join(errs...)
 	}
 	return objects.ErrNotFound

@@ -203,7 +203,7 @@ func (g *group) registerRoutes() {
 	g.routes.HandleFunc(streamMethod+" /raft", g.readMessages)
 	g.routes.HandleFunc(streamMethod+" /notes", g.readGossip)
 	g.routes.HandleFunc(streamMethod+" /calls", g.readCalls)
-	g.routes.HandleFunc("GET /copy", g.sendCopy)
+	g.routes.HandleFunc("GET /copy", g.sendSnapshot)
 	g.routes.Handle("POST "+probePath, jsonHandler(g.handleProbe))
 	g.routes.Handle("POST "+fileSyncPath, jsonHandler(g.handleFileSync))
 	g.routes.Handle("POST /standing", jsonHandler(func(*http.Request, struct{}) (raftState, error) {

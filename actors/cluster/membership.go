@@ -108,9 +108,9 @@ func (r *membership) ids(voters bool) (ids []uint64) {
 	return ids
 }
 
-// spare returns the number of matching voters minus the quorum size. A negative result means that they do
+// quorumMargin returns the number of matching voters minus the quorum size. A negative result means that they do
 // not form a quorum.
-func (r *membership) spare(is func(id uint64) bool) int {
+func (r *membership) quorumMargin(is func(id uint64) bool) int {
 	voters := r.ids(true)
 	majority := len(voters)/2 + 1
 	return len(slices.DeleteFunc(voters, func(id uint64) bool { return !is(id) })) - majority

@@ -192,7 +192,7 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 		}
 	}
 	if len(c.Fetch) > 0 {
-		return fetchCopy(ctx, f, c, log)
+		return fetchSnapshot(ctx, f, c, log)
 	}
 	if !hasStore {
 		return unusableFolder(f.Store + " is missing")

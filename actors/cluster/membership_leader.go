@@ -93,7 +93,7 @@ func (t *term) change(id uint64, role raft.Role, next *membership) error {
 	}
 	result := make(chan error, 1)
 	t.member.ProposeRoleChange(t.number, id, role, data, func(err error) { result <- err })
-	return lostAsRefusal(<-result)
+	return proposalError(<-result)
 }
 
 func (t *term) invite(i invitationRecord) (none struct{}, err error) {
@@ -105,7 +105,7 @@ func (t *term) invite(i invitationRecord) (none struct{}, err error) {
 		return none, errTooManyClusterInvitations.With(maxInvitations)
 	}
 	next.Invitations = append(next.Invitations, i)
-	return none, lostAsRefusal(t.propose(t.number, &entry{membership: next}))
+	return none, proposalError(t.propose(t.number, &entry{membership: next}))
 }
 
 // admit adds a node as a learner. If a member with the same name is down, the new node replaces it.
@@ -187,7 +187,7 @@ func (t *term) compareAll(struct{}) (uint64, error) {
 	for shard := range uint32(entity.Shards) {
 		shards = append(shards, shard)
 	}
-	return before + 1, lostAsRefusal(t.propose(t.number, &entry{compare: shards}))
+	return before + 1, proposalError(t.propose(t.number, &entry{compare: shards}))
 }
 
 // Remove permanently removes the named node from the cluster.

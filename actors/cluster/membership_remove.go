@@ -26,7 +26,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 		return none, errVotersChanged
 	}
 	next := t.machine.membership.Load().without(m.ID)
-	if next.spare(t.probeMembers(next.ids(true))) < 0 {
+	if next.quorumMargin(t.probeMembers(next.ids(true))) < 0 {
 		return none, errQuorumAtRisk.With(name)
 	}
 	if m.ID != t.identity.ID {
@@ -58,7 +58,7 @@ const (
 func (t *term) drainFiles(name string) (*membership, error) {
 	now := t.machine.membership.Load()
 	m, present := now.byName(name), t.probeMembers(now.ids(true))
-	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.without(m.ID).spare(present) < 0 {
+	if m == nil || m.ID == t.identity.ID || !present(m.ID) || now.without(m.ID).quorumMargin(present) < 0 {
 		return now, nil // The node is down, or will not be removed in this term.
 	}
 	s := t.fileSync.Load()
@@ -80,7 +80,7 @@ func (t *term) drainFiles(name string) (*membership, error) {
 		}
 		return t.call(p, fileSyncPath, struct{}{}, &struct{}{})
 	})
-	for end := time.Now().Add(fileSyncTimeout); now.without(m.ID).spare(has) < 0; {
+	for end := time.Now().Add(fileSyncTimeout); now.without(m.ID).quorumMargin(has) < 0; {
 		if !sleep(t.ctx, heartbeatInterval) {
 			return nil, errNoLeader
 		}

@@ -112,7 +112,7 @@ func (g *group) runHeartbeats(ctx context.Context) {
 // space.
 func (g *group) quorumLacksSpace() bool {
 	r := g.machine.membership.Load()
-	return r.spare(g.alive) >= 0 && r.spare(func(id uint64) bool { p := g.heartbeatOf(id); return p != nil && !p.DiskLow }) < 0
+	return r.quorumMargin(g.alive) >= 0 && r.quorumMargin(func(id uint64) bool { p := g.heartbeatOf(id); return p != nil && !p.DiskLow }) < 0
 }
 
 func (g *group) updateHeartbeat() {
@@ -137,7 +137,7 @@ func (g *group) updateHeartbeat() {
 const maxSkew = time.Minute
 
 func (g *group) clockIsSkewed() bool {
-	return g.machine.membership.Load().spare(func(id uint64) bool {
+	return g.machine.membership.Load().quorumMargin(func(id uint64) bool {
 		p := g.peer(id)
 		return p != nil && p.alive() && p.lastHeartbeat.Load().ahead.Abs() > maxSkew
 	}) >= 0

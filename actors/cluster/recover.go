@@ -123,7 +123,7 @@ func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft
 			running[m.ID], names = true, append(names, m.Name)
 		}
 	}
-	if len(names) > 0 && r.spare(func(id uint64) bool { return running[id] }) >= 0 {
+	if len(names) > 0 && r.quorumMargin(func(id uint64) bool { return running[id] }) >= 0 {
 		return fmt.Errorf("this node forms a majority with %s, so no recovery is needed; start it with kith serve", strings.Join(names, " and "))
 	}
 	return nil

@@ -100,7 +100,7 @@ func (g *group) onQuorum(do func(*peer) error) error {
 		}
 	}
 	errs, done := []error{errors.New("failed to replicate to a majority of the cluster")}, map[uint64]bool{g.identity.ID: true}
-	for ; g.machine.membership.Load().spare(func(id uint64) bool { return done[id] }) < 0; asked-- {
+	for ; g.machine.membership.Load().quorumMargin(func(id uint64) bool { return done[id] }) < 0; asked-- {
 		if asked == 0 {
 			return errors.Join(errs...)
 		}
@@ -201,11 +201,11 @@ func (g *group) addTenants(lives map[string]uint64) error {
 	if err == nil && len(writes) > 0 {
 		err = g.propose(s.Term, &entry{writes: writes})
 	}
-	return lostAsRefusal(err)
+	return proposalError(err)
 }
 
-// lostAsRefusal converts Raft's proposal errors to the client error errLeaderChanged.
-func lostAsRefusal(err error) error {
+// proposalError converts Raft's proposal errors to the client error errLeaderChanged.
+func proposalError(err error) error {
 	if errors.Is(err, raft.ErrLost) || errors.Is(err, raft.ErrChanging) {
 		return errLeaderChanged
 	}

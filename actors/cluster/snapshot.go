@@ -16,12 +16,12 @@ import (
 	"kith/storage/keyfile"
 )
 
-// logRetentionAfterCopy is how long log compaction stays paused after a snapshot is sent, so that the
+// logRetentionAfterSnapshot is how long log compaction stays paused after a snapshot is sent, so that the
 // receiver can catch up from the log.
-const logRetentionAfterCopy = time.Minute
+const logRetentionAfterSnapshot = time.Minute
 
-// sendCopy streams a snapshot of the store, provided that the store has reached the requested log index.
-func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
+// sendSnapshot streams a snapshot of the store, provided that the store has reached the requested log index.
+func (g *group) sendSnapshot(w http.ResponseWriter, r *http.Request) {
 	s := g.member.Status()
 	switch {
 	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader must retain its log for the receiver, so followers serve snapshots only if there is no leader.
@@ -55,12 +55,12 @@ func (p deadlineWriter) Write(b []byte) (int, error) {
 
 func (g *group) copying() bool {
 	last := time.Duration(g.copied.Load())
-	return g.copies.Load() > 0 || last != 0 && time.Since(g.started)-last < logRetentionAfterCopy
+	return g.copies.Load() > 0 || last != 0 && time.Since(g.started)-last < logRetentionAfterSnapshot
 }
 
-// fetchCopy replaces the store with a snapshot from another node. An interrupted fetch is repeated on the
+// fetchSnapshot replaces the store with a snapshot from another node. An interrupted fetch is repeated on the
 // next start.
-func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) error {
+func fetchSnapshot(ctx context.Context, f Folders, c *identity, log *slog.Logger) error {
 	l, err := newTransport(c.Key)
 	if err != nil {
 		return err

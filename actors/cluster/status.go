@@ -62,7 +62,7 @@ func (n *Node) status(asks bool) Status {
 		running = g.probeMembers(append(r.ids(true), r.ids(false)...))
 	}
 	own := g.member.Status()
-	if s.Term, s.Spare = own.Term, r.spare(running); own.Leader != 0 {
+	if s.Term, s.Spare = own.Term, r.quorumMargin(running); own.Leader != 0 {
 		s.Leader = g.nameOf(own.Leader)
 	}
 	newest := uint64(0)

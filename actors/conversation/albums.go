@@ -9,7 +9,7 @@ import (
 
 // MaxAlbumItemsPerCall limits the items that one call can add to an album. It matches the limit for a
 // message.
-const MaxAlbumItemsPerCall = maxAlbum
+const MaxAlbumItemsPerCall = maxAlbumItems
 
 // AlbumEntries stores album items. Only the albums feature writes to it.
 var AlbumEntries = entity.TableBy[pb.AlbumEntryKey]()

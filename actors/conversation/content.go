@@ -120,7 +120,7 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 		case e.Type == mention:
 			mentions++
 		}
-		if err := validateMark(v, e, own); err != nil {
+		if err := validateEntityRules(v, e, own); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ func validateCustom(v entity.Viewer, c *pb.Custom, own []string) error {
 	return rules.Custom(v.Policy(), c.Data)
 }
 
-func validateMark(v entity.Viewer, e *pb.TextEntity, own []string) error {
+func validateEntityRules(v entity.Viewer, e *pb.TextEntity, own []string) error {
 	rules, declared := entity.Defined[ContentRules](v, e.Type)
 	switch {
 	case !declared || slices.Contains(own, e.Type):
@@ -61,7 +61,7 @@ func Copy(v entity.Viewer, c *pb.Content) (*pb.Content, error) {
 	if custom := c.GetCustom(); custom != nil {
 		return c, validateCustom(v, custom, nil)
 	}
-	refused := func(e *pb.TextEntity) bool { return validateMark(v, e, nil) != nil }
+	refused := func(e *pb.TextEntity) bool { return validateEntityRules(v, e, nil) != nil }
 	text := c.GetText()
 	if !slices.ContainsFunc(text.GetEntities(), refused) {
 		return c, nil

@@ -21,8 +21,8 @@ var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[ti
 const (
 	// FilePrefix is the prefix of refs to files uploaded to this server.
 	FilePrefix = "kith-"
-	// maxAlbum limits the items in an album message, matching Telegram.
-	maxAlbum = 10
+	// maxAlbumItems limits the items in an album message, matching Telegram.
+	maxAlbumItems = 10
 	// maxPostItems limits a post's images and videos to a 3×3 grid.
 	maxPostItems = 9
 	// maxWaveform limits the samples in a voice message's waveform. It is more than a screen can display.
@@ -233,8 +233,8 @@ func validateImage(p *policy.Policy, image *pb.Image) error {
 	return firstError(validateMedia(image.GetMedia()), validateCaption(p, image.GetCaption()))
 }
 
-// validatePart validates an image that is used as a video poster or an album item.
-func validatePart(image *pb.Image) error {
+// validateEmbeddedImage validates an image that is used as a video poster or an album item.
+func validateEmbeddedImage(image *pb.Image) error {
 	if image.Once || image.Caption != "" {
 		return errInvalidEmbeddedImage
 	}
@@ -243,7 +243,7 @@ func validatePart(image *pb.Image) error {
 
 func validateVideo(p *policy.Policy, video *pb.Video) error {
 	if video.GetPoster() != nil {
-		if err := validatePart(video.Poster); err != nil {
+		if err := validateEmbeddedImage(video.Poster); err != nil {
 			return err
 		}
 	}
@@ -258,8 +258,8 @@ func validateVoice(voice *pb.Voice) error {
 }
 
 func validateAlbum(p *policy.Policy, album *pb.Album) error {
-	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
-		return errInvalidAlbumSize.With(maxAlbum)
+	if n := len(album.GetItems()); n < 2 || n > maxAlbumItems {
+		return errInvalidAlbumSize.With(maxAlbumItems)
 	}
 	return firstError(validateItems(p, album.Items), validateCaption(p, album.Caption))
 }
@@ -268,7 +268,7 @@ func validateItems(p *policy.Policy, items []*pb.Album_Item) error {
 	for _, item := range items {
 		err := validateVideo(p, item.GetVideo())
 		if image := item.GetImage(); image != nil {
-			err = validatePart(image)
+			err = validateEmbeddedImage(image)
 		}
 		if err != nil {
 			return err

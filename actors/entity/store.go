@@ -14,9 +14,9 @@ import (
 const nodeShard = 0xFFFF
 
 var (
-	lastCommit   = OneRow[pb.LastCommit]()
-	tenantTable  = TableBy[pb.TenantNumberKey]()
-	clusterNotes = TableBy[pb.ClusterStateKey]()
+	lastCommit    = OneRow[pb.LastCommit]()
+	tenantTable   = TableBy[pb.TenantNumberKey]()
+	clusterStates = TableBy[pb.ClusterStateKey]()
 )
 
 func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
@@ -111,7 +111,7 @@ func ClusterRow(name string, text []byte) Write {
 	if err != nil {
 		panic(storageFault{err})
 	}
-	return Write{Key: pb.ClusterStateKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
+	return Write{Key: pb.ClusterStateKey{Name: name}.AppendTo(nodeKey(clusterStates.num)), Val: val}
 }
 
 // ReadClusterRow returns a value stored with ClusterRow, or nil.

@@ -98,7 +98,7 @@ func (a *Activation) nextHeld(over *Job) *Job {
 type askRound struct {
 	activation *Activation
 	job        *Job
-	questions  []*entity.PendingAsk
+	asks       []*entity.PendingAsk
 	open       atomic.Int32 // outstanding answers: one for all local asks, plus one per external ask
 	over       atomic.Bool  // the job has been sent back to its entity
 	stop       func() bool  // cancels the timeout
@@ -123,7 +123,7 @@ func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) 
 	j.asks.spent = max(j.asks.spent, spent)
 	j.asks.rows += a.read.rows
 	j.asks.bytes += a.read.bytes
-	r := &askRound{activation: a, job: j, questions: questions}
+	r := &askRound{activation: a, job: j, asks: questions}
 	if j.asks.rounds > maxRounds {
 		c.metrics.bounds.Inc()
 		c.Log.Error("step exceeded the limit on ask rounds", "method", j.method(), "rounds", maxRounds)
@@ -139,12 +139,12 @@ func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) 
 func (r *askRound) ask() {
 	c := r.activation.core
 	var inside []*entity.PendingAsk
-	for _, q := range r.questions {
+	for _, q := range r.asks {
 		if !q.To.IsExternal() {
 			inside = append(inside, q)
 		}
 	}
-	outside := len(r.questions) - len(inside)
+	outside := len(r.asks) - len(inside)
 	r.open.Store(int32(outside + min(1, len(inside))))
 	if len(inside) > 0 {
 		c.enqueueRead(inside[0].Caller, forSteps, r.over.Load, func(refused *entity.Error) {
@@ -156,7 +156,7 @@ func (r *askRound) ask() {
 			}
 		})
 	}
-	for _, q := range r.questions {
+	for _, q := range r.asks {
 		if q.To.IsExternal() {
 			c.askExternal(q, r.answered)
 		}
@@ -221,7 +221,7 @@ func (r *askRound) end(refusal *entity.Outcome) {
 	}
 	a := r.job.asks
 	if a.refusal = refusal; refusal == nil {
-		a.answers.Add(r.questions)
+		a.answers.Add(r.asks)
 		a.rows += r.read.rows
 		a.bytes += r.read.bytes
 		r.job.took += r.took

@@ -77,10 +77,10 @@ type eventQueue struct {
 	events []queuedEvent
 	begun  time.Duration // Clock.Elapsed when handling of the first event started
 
-	// moved is set once the queue has spilled to the outbox. From then on, events holds only the entries
+	// spilled is set once the queue has spilled to the outbox. From then on, events holds only the entries
 	// whose outbox rows are not yet durable.
-	moved bool
-	first *entity.Tell // the event in flight when the queue spilled, or nil
+	spilled bool
+	first   *entity.Tell // the event in flight when the queue spilled, or nil
 }
 
 type queuedEvent struct {
@@ -396,7 +396,7 @@ func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQue
 		last = l.events[len(l.events)-1].seq
 	} else {
 		last, waits = f.core.outbox.newest(pair{e.Ref, f.To(e.Ref.Tenant)})
-		l = &eventQueue{moved: waits, begun: f.core.Clock.Elapsed()}
+		l = &eventQueue{spilled: waits, begun: f.core.Clock.Elapsed()}
 	}
 	if waits && e.Seq <= last { // Duplicate.
 		f.done(one)
@@ -404,7 +404,7 @@ func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQue
 	}
 	f.queues[e.Ref] = l
 	l.events = append(l.events, one)
-	if l.moved {
+	if l.spilled {
 		f.store(e.Ref, l, f.RetryTell(e, f.core.Now()))
 	}
 	if waits {
@@ -439,10 +439,10 @@ var errPanicked = errors.New("the consumer panicked on this event; see the serve
 // outbox.
 func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, panicked bool) {
 	f.mu.Lock()
-	if err != nil && !l.moved && l.isFirst(e) {
+	if err != nil && !l.spilled && l.isFirst(e) {
 		f.spill(e.Ref, l)
 	}
-	if l.moved || !l.isFirst(e) {
+	if l.spilled || !l.isFirst(e) {
 		f.mu.Unlock()
 		if l.first != nil && l.first.Number == e.Seq { // Otherwise done was called twice.
 			f.core.outbox.consumerDone(l.first, err, panicked)
@@ -472,7 +472,7 @@ func (f *consumerRunner) spillSlow() {
 	var late []entity.Ref
 	now := f.core.Clock.Elapsed()
 	for ref, l := range f.queues {
-		if took := now - l.begun; !l.moved && took > handleTimeout && (!l.events[0].backfill || took > backfillHandleTimeout) {
+		if took := now - l.begun; !l.spilled && took > handleTimeout && (!l.events[0].backfill || took > backfillHandleTimeout) {
 			late = append(late, ref)
 		}
 	}
@@ -485,7 +485,7 @@ func (f *consumerRunner) spillSlow() {
 // spill stores the events of a queue in the outbox. The first one is still being handled. f.mu is
 // held.
 func (f *consumerRunner) spill(ref entity.Ref, l *eventQueue) {
-	l.moved = true
+	l.spilled = true
 	for i, one := range l.events {
 		t := f.RetryTell(entity.JournalEntry{Ref: ref, Seq: one.seq}, f.core.Now())
 		if i == 0 {

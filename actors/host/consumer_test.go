@@ -195,7 +195,7 @@ func TestConsumer_ForcedRetryRunsOnce(t *testing.T) {
 
 func TestConsumer_DeadLettersExpiredEvent(t *testing.T) {
 	n, o := newFakeConsumer(t)
-	giveUp := TaskGiveUp.Of(n.config.Tenants["acme"])
+	giveUp := TaskRetryWindow.Of(n.config.Tenants["acme"])
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.settle()
 	o.finish(errBusy)
@@ -277,7 +277,7 @@ func TestConsumer_EventsWaitWhileItIsMissing(t *testing.T) {
 	n.settle()
 	n.config.Consumers = nil
 	n.start()
-	n.pass(TaskGiveUp.Of(n.config.Tenants["acme"]) + time.Hour)
+	n.pass(TaskRetryWindow.Of(n.config.Tenants["acme"]) + time.Hour)
 	n.settle()
 	n.wantRows("with nobody", 1, 0, 0)
 	o.asked, o.open = nil, nil

@@ -163,7 +163,7 @@ const (
 	defaultMaxIndexJobs   = 256 << 10
 	defaultMaxLoadedBytes = 1 << 30
 	defaultIdleAfter      = 5 * time.Minute
-	defaultBriefAfter     = 500 * time.Millisecond
+	defaultShortIdleAfter = 500 * time.Millisecond
 )
 
 // DefaultMaxUnreleasedBytes is the default for Config.MaxUnreleasedBytes. It is exported so that small

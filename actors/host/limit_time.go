@@ -14,7 +14,7 @@ import (
 // limits are not enough: features limit rows rather than time, and the gateway charges a request only on
 // completion and cannot see its tells.
 
-var effortPerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
+var slowTimePerMinute = policy.NewDuration("slow_request_time_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},
 	About:    "limits the processing time of one user's slow commands per minute. Half of it can be used in a burst. Background work caused by the user has a separate budget of the same size. 6 seconds is a tenth of a core."})
 
@@ -52,7 +52,7 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 	if j.IsTell() {
 		call = &j.tell.Call
 	}
-	if call == nil || call.Caller.Number == 0 || call.Caller.Key() != "" || effortPerMinute.Of(p) == policy.Unlimited {
+	if call == nil || call.Caller.Number == 0 || call.Caller.Key() != "" || slowTimePerMinute.Of(p) == policy.Unlimited {
 		return
 	}
 	e.mu.Lock()
@@ -61,7 +61,7 @@ func (e *timeBudgets) charge(j *Job, p *policy.Policy, took, now time.Duration) 
 		e.clearAt = map[budgetKey]time.Duration{}
 	}
 	key := budgetKey{caller: call.Caller.Ref(), tells: j.call == nil}
-	rest := time.Duration(float64(min(took, maxCharge)) / effortPerMinute.Of(p).Minutes())
+	rest := time.Duration(float64(min(took, maxCharge)) / slowTimePerMinute.Of(p).Minutes())
 	e.clearAt[key] = min(max(now, e.clearAt[key])+rest, now+budgetBurst+maxPenalty)
 	if key.tells {
 		e.clearAt[budgetKey{key.caller, true, j.tell.From}], e.clearAt[budgetKey{key.caller, true, call.To}] = e.clearAt[key], e.clearAt[key]

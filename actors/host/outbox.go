@@ -13,8 +13,8 @@ import (
 	"kith/actors/policy"
 )
 
-// TaskGiveUp is how long a consumer's event is retried before it becomes a dead letter.
-var TaskGiveUp = policy.NewDuration("task_retry_window", 72*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
+// TaskRetryWindow is how long a consumer's event is retried before it becomes a dead letter.
+var TaskRetryWindow = policy.NewDuration("task_retry_window", 72*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 	About: "is how long an external delivery, such as a webhook, is retried before it becomes a dead letter. The default covers an unattended weekend."})
 
 // An outbox delivers tells once their rows are durable. For each pair of entities it
@@ -203,12 +203,12 @@ func (o *outbox) retryConsumer(t *entity.Tell) {
 	}
 }
 
-// consumerDone handles the result of a delivery to a consumer. A failed event older than TaskGiveUp
+// consumerDone handles the result of a delivery to a consumer. A failed event older than TaskRetryWindow
 // becomes a dead letter. Age is checked only after a failure, so an old event still gets one attempt after
 // downtime or a replay.
 func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	c := o.core
-	giveUp := TaskGiveUp.Of(c.policies[t.From.Tenant])
+	giveUp := TaskRetryWindow.Of(c.policies[t.From.Tenant])
 	if now := c.Now(); t.At.After(now) {
 		t.At = now // The clock was ahead when it was stored.
 	}

@@ -51,10 +51,10 @@ const (
 
 type lane struct {
 	laneKey
-	tenant    *tenantQueue
-	questions fifo[readTask]
-	running   int
-	listed    bool // the lane is in tenant.round
+	tenant  *tenantQueue
+	tasks   fifo[readTask]
+	running int
+	listed  bool // the lane is in tenant.round
 }
 
 const (
@@ -83,9 +83,9 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	}
 	free := maxWaiting - l.waiting
 	switch {
-	case ln.questions.len() >= maxLaneLength && who.Number != 0:
+	case ln.tasks.len() >= maxLaneLength && who.Number != 0:
 		return errTooManyPendingQueries.With(maxLaneLength)
-	case ln.questions.len()*userShare >= free, t.waiting >= free*tenantShare:
+	case ln.tasks.len()*userShare >= free, t.waiting >= free*tenantShare:
 		return entity.ErrServerOverloaded
 	case l.turns <= l.waiting && !turn():
 		return errQueriesUnavailable
@@ -96,7 +96,7 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 		l.tenants = map[entity.Tenant]*tenantQueue{}
 	}
 	l.tenants[t.number], t.lanes[ln.laneKey] = t, ln
-	ln.questions.push(q)
+	ln.tasks.push(q)
 	t.waiting++
 	l.waiting++
 	l.schedule(ln)
@@ -115,8 +115,8 @@ func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 		if ln.listed = false; t.round.len() > 0 {
 			l.round.push(t)
 		}
-		for of == nil && ln.questions.len() > 0 {
-			q = ln.questions.pop()
+		for of == nil && ln.tasks.len() > 0 {
+			q = ln.tasks.pop()
 			t.waiting--
 			l.waiting--
 			if q.canceled != nil && q.canceled() {
@@ -148,11 +148,11 @@ func (l *fairQueue) finish(of *lane) (again bool) {
 func (l *fairQueue) schedule(ln *lane) {
 	switch t := ln.tenant; {
 	case ln.listed:
-	case ln.questions.len() == 0 && ln.running == 0:
+	case ln.tasks.len() == 0 && ln.running == 0:
 		if delete(t.lanes, ln.laneKey); len(t.lanes) == 0 {
 			delete(l.tenants, t.number)
 		}
-	case ln.questions.len() > 0 && (l.maxRunning == 0 || ln.running < l.maxRunning || ln.number == 0):
+	case ln.tasks.len() > 0 && (l.maxRunning == 0 || ln.running < l.maxRunning || ln.number == 0):
 		if t.round.len() == 0 {
 			l.round.push(t)
 		}

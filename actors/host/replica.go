@@ -48,7 +48,7 @@ func NewReplica(cfg Config) (*Replica, error) {
 	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
 	cfg.MaxLoadedBytes = cmp.Or(cfg.MaxLoadedBytes, defaultMaxLoadedBytes)
 	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
-	cfg.ShortIdleAfter = cmp.Or(cfg.ShortIdleAfter, defaultBriefAfter)
+	cfg.ShortIdleAfter = cmp.Or(cfg.ShortIdleAfter, defaultShortIdleAfter)
 	if cfg.Listener == nil {
 		cfg.Listener = nopListener{}
 	}

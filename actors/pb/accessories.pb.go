@@ -637,12 +637,12 @@ const file_actors_feature_accessories_accessories_proto_rawDesc = "" +
 	"\x17ListAccessoriesResponse\x124\n" +
 	"\vaccessories\x18\x01 \x03(\v2\x12.kith.v1.AccessoryR\vaccessories\x12)\n" +
 	"\x03log\x18\x02 \x03(\v2\x17.kith.v1.AccessoryEntryR\x03log\"!\n" +
-	"\x12AccessoriesChanged:\v\x92\xb5\x18\a\b\xc0\x04\x10\x02\x18\x01\"\xb8\x01\n" +
+	"\x12AccessoriesChanged:\v\x92\xb5\x18\a\b\xc0\x04\x10\x02\x18\x01\"\xaa\x01\n" +
 	"\tAccessory\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12 \n" +
 	"\vfingerprint\x18\x02 \x01(\fR\vfingerprint\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x0e\n" +
-	"\x02at\x18\x04 \x01(\x03R\x02at:U\x9a\xb5\x18Q\b\xd0\x02\x1a2to recognise the accessories that they have paired*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01\"\x98\x02\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at:G\x9a\xb5\x18C\b\xd0\x02\x1a$to recognize your paired accessories*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01\"\x97\x02\n" +
 	"\x0eAccessoryEntry\x120\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1c.kith.v1.AccessoryEntry.WhatR\x04what\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -652,7 +652,7 @@ const file_actors_feature_accessories_accessories_proto_rawDesc = "" +
 	"\n" +
 	"\x06PAIRED\x10\x01\x12\v\n" +
 	"\aRENAMED\x10\x02\x12\f\n" +
-	"\bUNPAIRED\x10\x03:k\x9a\xb5\x18g\b\xd1\x02\x1a1to show them what was done with their accessories*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01b\x11accessory_log_ttlr\x02at2\xe9\x02\n" +
+	"\bUNPAIRED\x10\x03:j\x9a\xb5\x18f\b\xd1\x02\x1a0to show the activity history of your accessories*\vaccessories0\x01@\x01J\x01\x06R\x02idX\x01b\x11accessory_log_ttlr\x02at2\xe9\x02\n" +
 	"\vAccessories\x12R\n" +
 	"\x04Pair\x12\x1d.kith.v1.PairAccessoryRequest\x1a\x1e.kith.v1.PairAccessoryResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12U\n" +
 	"\x06Rename\x12\x1f.kith.v1.RenameAccessoryRequest\x1a .kith.v1.RenameAccessoryResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12W\n" +

@@ -1685,10 +1685,10 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x16ForgetRelationResponse\"\x1c\n" +
 	"\rAccountErased:\v\x92\xb5\x18\a\b\xa0\x03\x10\x02\x18\x01\"7\n" +
 	"\vAccountIdle\x12\x1b\n" +
-	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"\x9d\x01\n" +
+	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"\xa2\x01\n" +
 	"\fDataLocation\x12)\n" +
 	"\x10grants_privilege\x18\x01 \x01(\bR\x0fgrantsPrivilege\x12#\n" +
-	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:=\x9a\xb5\x189\b\x80\x02\x1a+to find what is stored about them elsewhere0\x01@\x01J\x01\tX\x012\xa7\x0e\n" +
+	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\xa7\x0e\n" +
 	"\bAccounts\x12G\n" +
 	"\x06Export\x12\x16.kith.v1.ExportRequest\x1a\x17.kith.v1.ExportResponse\"\f\x8a\xb5\x18\b\b\x01@\x01P\x01x\x03\x12Q\n" +
 	"\tGetExport\x12\x19.kith.v1.GetExportRequest\x1a\x1a.kith.v1.GetExportResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12W\n" +

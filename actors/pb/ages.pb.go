@@ -413,8 +413,8 @@ func (*ReportAgeResponse) Descriptor() ([]byte, []int) {
 
 type ListAgeReportedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -466,7 +466,7 @@ func (x *ListAgeReportedRequest) GetLimit() uint32 {
 type ListAgeReportedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*AgeCaseItem         `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Sorted by user number.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1511,7 +1511,7 @@ func (x *DeviceRefusalResponse) GetUntil() int64 {
 
 type RecheckRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`                      // User ids.
+	People        []string               `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`                      // User IDs.
 	FalseAge      bool                   `protobuf:"varint,2,opt,name=false_age,json=falseAge,proto3" json:"false_age,omitempty"` // True if `people` are adults who posed as minors.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2281,7 +2281,7 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
 	"AgeChanged\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1c\n" +
-	"\trechecked\x18\x04 \x01(\bR\trechecked:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xba\x02\n" +
+	"\trechecked\x18\x04 \x01(\bR\trechecked:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xa9\x02\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
@@ -2293,24 +2293,24 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\vminor_until\x18\a \x01(\x03R\n" +
 	"minorUntil\x12\x1f\n" +
 	"\vadult_since\x18\b \x01(\x03R\n" +
-	"adultSince:6\x9a\xb5\x182\b\xd0\x01\x1a\"to protect them if they are minors*\x03age0\x01@\x01X\x01\"E\n" +
-	"\rFalseAgeAdult:4\x9a\xb5\x180\b\xd5\x01\x1a\"to protect them if they are minors0\x01@\x01J\x01\x03X\x01\"\x89\x01\n" +
+	"adultSince:%\x9a\xb5\x18!\b\xd0\x01\x1a\x11to protect minors*\x03age0\x01@\x01X\x01\"4\n" +
+	"\rFalseAgeAdult:#\x9a\xb5\x18\x1f\b\xd5\x01\x1a\x11to protect minors0\x01@\x01J\x01\x03X\x01\"\x8b\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:e\x9a\xb5\x18a\b\xd1\x01\x1aOto keep children from trying another birth date on the same device the same day0\x03@\x01X\x01r\x05until\"\xbb\x01\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:g\x9a\xb5\x18c\b\xd1\x01\x1aQto stop underage users from trying another birth date on the same device that day0\x03@\x01X\x01r\x05until\"\xb9\x01\n" +
 	"\tAgeReport\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason:m\x9a\xb5\x18i\b\xd2\x01\x1a3to tell the operator that somebody may be too young*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0eage_report_ttlr\x02at\"\xcf\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason:k\x9a\xb5\x18g\b\xd2\x01\x1a1to alert the operator that a user may be underage*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0eage_report_ttlr\x02at\"\xc9\x01\n" +
 	"\aAgeCase\x12<\n" +
 	"\areports\x18\x01 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06frozen\x18\x03 \x01(\bR\x06frozen:X\x9a\xb5\x18T\b\xd3\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01X\x01\"\xcb\x01\n" +
+	"\x06frozen\x18\x03 \x01(\bR\x06frozen:R\x9a\xb5\x18N\b\xd3\x01\x1aCto let the operator check your age if you’re reported as underage0\x01@\x01X\x01\"\xc5\x01\n" +
 	"\vAgeCaseItem\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
 	"\areports\x18\x03 \x01(\rR\areports\x12\x16\n" +
-	"\x06frozen\x18\x04 \x01(\bR\x06frozen:[\x9a\xb5\x18W\b\xd4\x01\x1aIto let the operator check their age if others say that they are too young0\x01@\x01J\x01\x03X\x01*Y\n" +
+	"\x06frozen\x18\x04 \x01(\bR\x06frozen:U\x9a\xb5\x18Q\b\xd4\x01\x1aCto let the operator check your age if you’re reported as underage0\x01@\x01J\x01\x03X\x01*Y\n" +
 	"\aAgeBand\x12\x0f\n" +
 	"\vAGE_UNKNOWN\x10\x00\x12\f\n" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +

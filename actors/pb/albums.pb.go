@@ -646,8 +646,8 @@ func (*ChangeAlbumResponse) Descriptor() ([]byte, []int) {
 type ListAlbumsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // 12 is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The default and maximum is 12.
 	About          uint64                 `protobuf:"varint,4,opt,name=about,proto3" json:"about,omitempty"`  // If set, returns only albums related to the post with this seq.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -865,8 +865,8 @@ type AlbumItemsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // 60 is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The page size. The default and maximum is 60.
 	PendingRemoval bool                   `protobuf:"varint,5,opt,name=pending_removal,json=pendingRemoval,proto3" json:"pending_removal,omitempty"` // Returns only items with a removal request that the caller can decide.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -2329,7 +2329,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\bcover_id\x18\x03 \x01(\x04R\acoverId\x12\x17\n" +
 	"\alast_id\x18\x04 \x01(\x04R\x06lastId\x12\x16\n" +
 	"\x06lapsed\x18\x05 \x03(\rR\x06lapsed\x12\x16\n" +
-	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\x89\x03\n" +
+	"\x06barred\x18\x06 \x03(\x06R\x06barred:\"\x9a\xb5\x18\x1e\b\xd8\x03\x1a\x10to show an album0\x03@\x01J\x01\x01X\x02\"\xfe\x02\n" +
 	"\n" +
 	"AlbumEntry\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12'\n" +
@@ -2339,7 +2339,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\x14removal_requested_at\x18\x05 \x01(\x03B\x04\xb0\xb5\x18\x01R\x12removalRequestedAt\x12\x1c\n" +
 	"\x06hidden\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\x06hidden\x12\x1b\n" +
 	"\tedited_at\x18\a \x01(\x03R\beditedAt\x12&\n" +
-	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:w\x9a\xb5\x18s\b\xd9\x03\x1a<to show the images and videos that they have added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe4\x02\n" +
+	"\vfingerprint\x18\b \x01(\x06B\x04\xb0\xb5\x18\x01R\vfingerprint:l\x9a\xb5\x18h\b\xd9\x03\x1a1to show the photos and videos you added to albums*\x19conversations/<id>/albums0\x01@\x01J\x02\x01\x06R\x03seqR\x02idX\x02j\x02by\"\xe6\x02\n" +
 	"\x0eRemovalRequest\x129\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.kith.v1.RemovalRequest.StateB\x04\xb0\xb5\x18\x01R\x05state\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -2352,7 +2352,7 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"\x06LAPSED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"UNANSWERED\x10\x04:\x86\x01\x9a\xb5\x18\x81\x01\b\xda\x03\x1a=to have an image of them removed, and to tell them the answer*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
+	"UNANSWERED\x10\x04:\x88\x01\x9a\xb5\x18\x83\x01\b\xda\x03\x1a?to process your photo removal requests and tell you the outcome*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
 	"\x06Albums\x12^\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
 	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +

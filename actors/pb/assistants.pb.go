@@ -4421,7 +4421,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\vAnswerEnded\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\x04R\x06answer:\v\x92\xb5\x18\a\b\xe2\x05\x10\x02\x18\x01\"\x1c\n" +
-	"\rGrantsChanged:\v\x92\xb5\x18\a\b\xe3\x05\x10\x02\x18\x01\"\x91\x04\n" +
+	"\rGrantsChanged:\v\x92\xb5\x18\a\b\xe3\x05\x10\x02\x18\x01\"\x93\x04\n" +
 	"\x05Grant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12*\n" +
@@ -4441,7 +4441,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\bMESSAGES\x10\x02\x12\b\n" +
 	"\x04TAGS\x10\x03\x12\b\n" +
 	"\x04AREA\x10\x04\x12\x13\n" +
-	"\x0fRECOMMENDATIONS\x10\x05:W\x9a\xb5\x18S\b\xe8\x03\x1a+to know what an assistant may read for them*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"z\n" +
+	"\x0fRECOMMENDATIONS\x10\x05:Y\x9a\xb5\x18U\b\xe8\x03\x1a-to record what you allow an assistant to read*\x11assistants/grants0\x01@\x01J\x01\x06X\x01r\x05until\"z\n" +
 	"\fAnswerSource\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
@@ -4466,7 +4466,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x13RevokeGrantResponse\"\x13\n" +
 	"\x11ListGrantsRequest\"<\n" +
 	"\x12ListGrantsResponse\x12&\n" +
-	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xa3\x05\n" +
+	"\x06grants\x18\x01 \x03(\v2\x0e.kith.v1.GrantR\x06grants\"\xa6\x05\n" +
 	"\rAnswerReceipt\x12\x1a\n" +
 	"\x05asker\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker\x12/\n" +
 	"\asources\x18\x02 \x03(\v2\x15.kith.v1.AnswerSourceR\asources\x124\n" +
@@ -4491,13 +4491,13 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x04TAGS\x10\x05\x12\b\n" +
 	"\x04AREA\x10\x06\x12\x13\n" +
 	"\x0fRECOMMENDATIONS\x10\a\x12\f\n" +
-	"\bIS_MINOR\x10\b:d\x9a\xb5\x18`\b\xe9\x03\x1a/to say what an assistant has read for an answer*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
+	"\bIS_MINOR\x10\b:g\x9a\xb5\x18c\b\xe9\x03\x1a2to show which data an assistant read to answer you*\x1aconversations/<id>/answers0\x03@\x01J\x01\x01X\x02j\x05asker\"c\n" +
 	"\fQuotedAuthor\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member\x12\x12\n" +
 	"\x04copy\x18\x03 \x01(\x04R\x04copy\"(\n" +
 	"\x14AuthorAllowsResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xa2\x02\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"\xaf\x02\n" +
 	"\n" +
 	"OpenAnswer\x12\x1c\n" +
 	"\tassistant\x18\x01 \x01(\tR\tassistant\x12\x14\n" +
@@ -4508,20 +4508,20 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x06length\x18\x06 \x01(\rR\x06length\x12\x14\n" +
 	"\x05bytes\x18\a \x01(\rR\x05bytes\x12\x1b\n" +
 	"\tlast_part\x18\b \x01(\rR\blastPart\x12\x12\n" +
-	"\x04care\x18\t \x01(\bR\x04care:1\x9a\xb5\x18-\b\xea\x03\x1a\x1fto end each answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcd\x01\n" +
+	"\x04care\x18\t \x01(\bR\x04care:>\x9a\xb5\x18:\b\xea\x03\x1a,to finish each assistant answer exactly once0\x03@\x01J\x01\x01X\x02\"\xcf\x01\n" +
 	"\n" +
 	"AnswerPart\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1a\n" +
-	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x8e\x01\x9a\xb5\x18\x89\x01\b\xeb\x03\x1aJto keep the text of an answer that is growing, or is longer than a message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\xb4\x02\n" +
+	"\x05asker\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x05asker:\x90\x01\x9a\xb5\x18\x8b\x01\b\xeb\x03\x1aLto hold an answer that is still being written or is too long for one message*\x1aconversations/<id>/answers0\x03@\x01J\x02\x01\aR\x03seqR\x06offsetX\x02j\x05asker\"\xc3\x02\n" +
 	"\fOpenQuestion\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
 	"\bquestion\x18\x02 \x01(\x04R\bquestion\x12&\n" +
 	"\x06grants\x18\x03 \x03(\v2\x0e.kith.v1.GrantR\x06grants\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x1c\n" +
 	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\x12*\n" +
-	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:W\x9a\xb5\x18S\b\xec\x03\x1a-to end an answer when its grant is taken back*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"t\n" +
+	"\x11server_started_at\x18\x06 \x01(\x03R\x0fserverStartedAt:f\x9a\xb5\x18b\b\xec\x03\x1a<to stop an answer when you withdraw the assistant’s access*\x0fassistants/open0\x01@\x01J\x01\x06X\x01r\x05until\"y\n" +
 	"\rQuestionQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:@\x9a\xb5\x18<\b\xed\x03\x1a\x1fto limit the questions of a day*\x10assistants/count0\x01@\x01X\x01\"\x89\x04\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:E\x9a\xb5\x18A\b\xed\x03\x1a$to enforce your daily question limit*\x10assistants/count0\x01@\x01X\x01\"\xf5\x03\n" +
 	"\fAssistantUse\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\tassistant\x18\x02 \x01(\tR\tassistant\x12\x14\n" +
@@ -4535,13 +4535,13 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\averdict\x18\n" +
 	" \x01(\tR\averdict\x12#\n" +
 	"\rprompt_tokens\x18\v \x01(\rR\fpromptTokens\x12#\n" +
-	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:q\x9a\xb5\x18m\b\xee\x03\x1a7to find out afterwards whether an assistant was misused*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\xa5\x01\n" +
+	"\ranswer_tokens\x18\f \x01(\rR\fanswerTokens:]\x9a\xb5\x18Y\b\xee\x03\x1a#to investigate misuse of assistants*\x0fassistants/uses0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\xa3\x01\n" +
 	"\bUseTexts\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer:e\x9a\xb5\x18a\b\xef\x03\x1a*to improve assistants, if they have agreed*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\x9a\x01\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer:c\x9a\xb5\x18_\b\xef\x03\x1a(to improve assistants, with your consent*\x10assistants/texts0\x01@\x01J\x02\x05\x06X\x03b\x14assistant_record_ttl\"\x9e\x01\n" +
 	"\fKeptQuestion\x12\x10\n" +
 	"\x03use\x18\x01 \x01(\x04R\x03use\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:h\x9a\xb5\x18d\b\xa0\x04\x1a;to delete the texts of a question together with its message0\x01@\x01J\x02\x04\x01X\x01b\x14assistant_record_ttlr\x02at\"n\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:l\x9a\xb5\x18h\b\xa0\x04\x1a?to delete a question’s saved text when its message is deleted0\x01@\x01J\x02\x04\x01X\x01b\x14assistant_record_ttlr\x02at\"n\n" +
 	"\x15ForgetUseTextsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x18\n" +

@@ -470,14 +470,14 @@ const file_actors_conversation_audit_proto_rawDesc = "" +
 	"\vALL_DELETED\x10\x16\x12\x12\n" +
 	"\x0eREPORT_DECIDED\x10\x17\x12\x13\n" +
 	"\x0fCOMMENT_DELETED\x10\x18\x12\x16\n" +
-	"\x12ALBUM_ITEM_REMOVED\x10\x1e\"\xc6\x01\n" +
+	"\x12ALBUM_ITEM_REMOVED\x10\x1e\"\xca\x01\n" +
 	"\vAdminLogRow\x12(\n" +
 	"\x03act\x18\x01 \x01(\v2\x16.kith.v1.AdminLogEntryR\x03act\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x12\n" +
 	"\x04next\x18\x03 \x01(\x04R\x04next\x12\x14\n" +
-	"\x05wrote\x18\x04 \x01(\x04R\x05wrote:S\x9a\xb5\x18O\b\xd8\x02\x1a4to show moderators for two days who has changed what0\x01@\x01J\x01\x06X\x01j\vact.user_id\"Y\n" +
+	"\x05wrote\x18\x04 \x01(\x04R\x05wrote:W\x9a\xb5\x18S\b\xd8\x02\x1a8to show moderators who changed what in the last two days0\x01@\x01J\x01\x06X\x01j\vact.user_id\"N\n" +
 	"\fAdminLogHead\x12\x12\n" +
-	"\x04last\x18\x01 \x01(\x04R\x04last:5\x9a\xb5\x181\b\xd9\x02\x1a&to number the entries of the admin log0\x03@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04last\x18\x01 \x01(\x04R\x04last:*\x9a\xb5\x18&\b\xd9\x02\x1a\x1bto number admin log entries0\x03@\x01X\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_audit_proto_rawDescOnce sync.Once

@@ -978,7 +978,7 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x0fListKeysRequest\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\":\n" +
 	"\x10ListKeysResponse\x12&\n" +
-	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"\xee\x01\n" +
+	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"\xed\x01\n" +
 	"\tServerKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12)\n" +
@@ -986,7 +986,7 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\bnetworks\x18\x04 \x03(\tR\bnetworks\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x05 \x01(\x03R\tcreatedAt\x12\x14\n" +
-	"\x05until\x18\x06 \x01(\x03R\x05until:=\x9a\xb5\x189\b\x98\x02\x1a$to recognize the back end of the app0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
+	"\x05until\x18\x06 \x01(\x03R\x05until:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
 	"\x05Users\x12X\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12R\n" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12]\n" +

@@ -26,11 +26,11 @@ type CommentItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The comment's seq in the thread.
 	At    int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds.
-	By    string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`    // User id of the author.
+	By    string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`    // The author's user ID.
 	// The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
 	// without `content`, `at` or `by`.
 	Content   *Content   `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
-	EditedAt  int64      `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
+	EditedAt  int64      `protobuf:"varint,5,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds. Zero if never edited.
 	Parent    uint64     `protobuf:"varint,6,opt,name=parent,proto3" json:"parent,omitempty"`                     // The seq of the top-level comment that this reply belongs to. Zero for a top-level comment.
 	Answers   string     `protobuf:"bytes,7,opt,name=answers,proto3" json:"answers,omitempty"`                    // The ID of the user being replied to. Empty if the caller cannot read their comment.
 	Replies   uint32     `protobuf:"varint,8,opt,name=replies,proto3" json:"replies,omitempty"`                   // The number of replies, including replies hidden from the caller.
@@ -447,7 +447,7 @@ const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
 	"\tthread_id\x18\x03 \x01(\x04R\bthreadId\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x127\n" +
 	"\rcomment_error\x18\a \x01(\v2\x12.kith.v1.ErrorInfoR\fcommentError\x12\x18\n" +
-	"\adeletes\x18\x06 \x01(\bR\adeletesJ\x04\b\x05\x10\x06\"\xb8\x02\n" +
+	"\adeletes\x18\x06 \x01(\bR\adeletesJ\x04\b\x05\x10\x06\"\xb3\x02\n" +
 	"\x06Thread\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12!\n" +
 	"\fannounced_at\x18\x02 \x01(\x03R\vannouncedAt\x12\x10\n" +
@@ -457,13 +457,13 @@ const file_actors_feature_comments_comment_items_proto_rawDesc = "" +
 	"\x0echanges_before\x18\x06 \x01(\rR\rchangesBefore\x12\x18\n" +
 	"\amembers\x18\a \x01(\rR\amembers\x12\x1f\n" +
 	"\vnotified_at\x18\b \x01(\x03R\n" +
-	"notifiedAt:O\x9a\xb5\x18K\b\x80\x03\x1a@to count the comments on a post, and to tell readers of new ones0\x03@\x01X\x01\"\xc6\x01\n" +
+	"notifiedAt:J\x9a\xb5\x18F\b\x80\x03\x1a;to count a post’s comments and notify readers of new ones0\x03@\x01X\x01\"\xc9\x01\n" +
 	"\aComment\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\x04R\x06parent\x12\x18\n" +
 	"\areplies\x18\x02 \x01(\rR\areplies\x12\x14\n" +
 	"\x05likes\x18\x03 \x01(\rR\x05likes\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x18\n" +
-	"\awidened\x18\x05 \x01(\rR\awidened:E\x9a\xb5\x18A\b\x81\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x01\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\awidened\x18\x05 \x01(\rR\awidened:H\x9a\xb5\x18D\b\x81\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x01\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_comments_comment_items_proto_rawDescOnce sync.Once

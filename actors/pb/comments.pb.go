@@ -75,8 +75,8 @@ func (ListCommentsRequest_Order) EnumDescriptor() ([]byte, []int) {
 
 type OpenThreadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Of the post.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // The post's seq.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -173,12 +173,12 @@ func (x *OpenThreadResponse) GetConversationId() uint64 {
 // comment that receives a like or reply between requests can be skipped or repeated.
 type ListCommentsRequest struct {
 	state          protoimpl.MessageState    `protogen:"open.v1"`
-	ConversationId uint64                    `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
-	Seq            uint64                    `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Of the post.
+	ConversationId uint64                    `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
+	Seq            uint64                    `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // The post's seq.
 	Parent         uint64                    `protobuf:"varint,3,opt,name=parent,proto3" json:"parent,omitempty"`                                       // If set, lists the replies to the comment with this seq.
 	Order          ListCommentsRequest_Order `protobuf:"varint,4,opt,name=order,proto3,enum=kith.v1.ListCommentsRequest_Order" json:"order,omitempty"`
-	Cursor         string                    `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                    `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default, and 100 the maximum.
+	Cursor         string                    `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                    `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size, up to 100. Defaults to 20.
 	// The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
 	// starts at its top-level comment. Applies only with OLDEST and no cursor, and is ignored if the caller
 	// cannot read the comment.
@@ -796,7 +796,7 @@ func (*ClearCommentsResponse) Descriptor() ([]byte, []int) {
 
 type CommentDeletedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`   // The post's seq.
 	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"` // The user number of the comment's author.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1044,7 +1044,7 @@ func (*AnnounceCommentsResponse) Descriptor() ([]byte, []int) {
 
 type RetractNoticesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // Of the post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // The post's seq.
 	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"` // The comment's seq. Zero means all comments, but only for members who lost access to the post.
 	Members       []uint32               `protobuf:"varint,3,rep,packed,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1549,12 +1549,12 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\fThreadOpened:\v\x92\xb5\x18\a\b\xf8\x04\x10\x02\x18\x01\"B\n" +
 	"\tCommented\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x12\n" +
-	"\x04busy\x18\x02 \x01(\bR\x04busy:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"i\n" +
-	"\rListedComment:X\x9a\xb5\x18T\b\x82\x03\x1a3to show comments in two levels, by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"R\n" +
-	"\rDiscussedPost:A\x9a\xb5\x18=\b\x83\x03\x1a/to delete the comments together with their post0\x03@\x01J\x01\x01X\x02\"G\n" +
-	"\rCommentedPost:6\x9a\xb5\x182\b\x98\x04\x1a$to find the comments under the posts0\x03@\x01J\x01\x01X\x02\"x\n" +
+	"\x04busy\x18\x02 \x01(\bR\x04busy:\v\x92\xb5\x18\a\b\xf9\x04\x10\x03\x18\x01\"l\n" +
+	"\rListedComment:[\x9a\xb5\x18W\b\x82\x03\x1a6to list comments and their replies by time or by likes0\x03@\x01J\x03\x06\a\x01R\x04listR\x04rankR\x03seqX\x01\"P\n" +
+	"\rDiscussedPost:?\x9a\xb5\x18;\b\x83\x03\x1a-to delete comments when their post is deleted0\x03@\x01J\x01\x01X\x02\"A\n" +
+	"\rCommentedPost:0\x9a\xb5\x18,\b\x98\x04\x1a\x1eto find each post’s comments0\x03@\x01J\x01\x01X\x02\"~\n" +
 	"\x10NoticeRecipients\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:J\x9a\xb5\x18F\b\xa8\x04\x1a8to withdraw a notice when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xd7\t\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:P\x9a\xb5\x18L\b\xa8\x04\x1a>to remove an activity item when its post or comment is deleted0\x03@\x01J\x01\x01X\x022\xd7\t\n" +
 	"\bComments\x12`\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenThreadRequest\x1a\x1b.kith.v1.OpenThreadResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id@\x01\x88\x01\x01\x90\x01\x01\x12d\n" +
 	"\x04List\x12\x1c.kith.v1.ListCommentsRequest\x1a\x1d.kith.v1.ListCommentsResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x90\x01\x01\x90\x02\x01\x12k\n" +

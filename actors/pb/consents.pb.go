@@ -365,8 +365,8 @@ func (x *ConsentItem) GetAt() int64 {
 type ConsentHistoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Purpose       string                 `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"` // A purpose name, or "terms" for the versions of the terms that the caller accepted.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // From the previous page; empty: the first page.
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`    // 0: as many as the server allows.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`    // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -425,7 +425,7 @@ func (x *ConsentHistoryRequest) GetLimit() uint32 {
 type ConsentHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*ConsentEntry        `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -762,7 +762,7 @@ const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\fConsentGiven\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd0\x02\x10\x02\x18\x01\"9\n" +
 	"\x10ConsentWithdrawn\x12\x18\n" +
-	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd1\x02\x10\x02\x18\x01\"\xe0\x01\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose:\v\x92\xb5\x18\a\b\xd1\x02\x10\x02\x18\x01\"\xdb\x01\n" +
 	"\aConsent\x12\x14\n" +
 	"\x05given\x18\x01 \x01(\bR\x05given\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12\x0e\n" +
@@ -770,7 +770,7 @@ const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\x06device\x18\x04 \x01(\tR\x06device\x12\x1e\n" +
 	"\n" +
 	"recipients\x18\x05 \x03(\tR\n" +
-	"recipients:]\x9a\xb5\x18Y\b\xd8\x01\x1a1to prove what they have agreed to, and since when*\bconsents0\x01@\x01J\x02\b\aR\apurposeR\x04roomX\x012\xe3\x02\n" +
+	"recipients:X\x9a\xb5\x18T\b\xd8\x01\x1a,to keep proof of what you agreed to and when*\bconsents0\x01@\x01J\x02\b\aR\apurposeR\x04roomX\x012\xe3\x02\n" +
 	"\bConsents\x12K\n" +
 	"\x04Give\x12\x1b.kith.v1.GiveConsentRequest\x1a\x1c.kith.v1.GiveConsentResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12[\n" +
 	"\bWithdraw\x12\x1f.kith.v1.WithdrawConsentRequest\x1a .kith.v1.WithdrawConsentResponse\"\f\x8a\xb5\x18\b\b\x010\x01@\x01P\x01\x12R\n" +

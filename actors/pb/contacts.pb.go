@@ -216,8 +216,8 @@ func (*RemoveContactResponse) Descriptor() ([]byte, []int) {
 
 type ListContactsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,7 +269,7 @@ func (x *ListContactsRequest) GetLimit() uint32 {
 type ListContactsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Contacts      []*SavedContact        `protobuf:"bytes,1,rep,name=contacts,proto3" json:"contacts,omitempty"` // Sorted by user number.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1584,27 +1584,27 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt\"\x14\n" +
 	"\x12NumberLostResponse\"6\n" +
 	"\x0eContactChanged\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x90\x02\x10\x02\x18\x01\"\x9b\x02\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x90\x02\x10\x02\x18\x01\"\x94\x02\n" +
 	"\vContactBook\x12\x1a\n" +
 	"\bcontacts\x18\x01 \x01(\rR\bcontacts\x12\x1a\n" +
 	"\bimported\x18\x02 \x01(\rR\bimported\x12\x1a\n" +
 	"\bclearing\x18\x03 \x01(\bR\bclearing\x12\x18\n" +
 	"\alookups\x18\x04 \x01(\rR\alookups\x12#\n" +
 	"\rlookups_since\x18\x05 \x01(\x03R\flookupsSince\x12\x17\n" +
-	"\alook_at\x18\x06 \x01(\x03R\x06lookAt:`\x9a\xb5\x18\\\b\xb0\x01\x1aQto limit how many contacts the user has, and how many phone numbers they look for0\x01@\x01X\x01\"\x9e\x01\n" +
+	"\alook_at\x18\x06 \x01(\x03R\x06lookAt:Y\x9a\xb5\x18U\b\xb0\x01\x1aJto limit how many contacts you save and how many phone numbers you look up0\x01@\x01X\x01\"\xa1\x01\n" +
 	"\tOwnNumber\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1b\n" +
-	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt:\\\x9a\xb5\x18X\b\xb1\x01\x1a8to let people find the user whose numbers they both have*\x13people/phone_number0\x01@\x01X\x01\"\xa9\x01\n" +
+	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt:_\x9a\xb5\x18[\b\xb1\x01\x1a;to let people find you when you have each other’s numbers*\x13people/phone_number0\x01@\x01X\x01\"\xad\x01\n" +
 	"\fNumberHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt\x12\x12\n" +
-	"\x04from\x18\x03 \x01(\x03R\x04from:O\x9a\xb5\x18K\b\xb2\x01\x1a\"to find them by their phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\xea\x01\n" +
+	"\x04from\x18\x03 \x01(\x03R\x04from:S\x9a\xb5\x18O\b\xb2\x01\x1a&to let people find you by phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\xe7\x01\n" +
 	"\x0fImportedContact\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05spent\x18\x04 \x01(\bR\x05spent:l\x9a\xb5\x18h\b\xb3\x01\x1a=to find people whom the user knows, now and when they sign up*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x95\b\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x95\b\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +

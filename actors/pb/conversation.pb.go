@@ -1880,7 +1880,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xa8\x05\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xb7\x05\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1899,14 +1899,14 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\flapsed_roles\x18\x0e \x03(\rB\x04\xb0\xb5\x18\x01R\vlapsedRoles\x12\x14\n" +
 	"\x05title\x18\x0f \x01(\tR\x05title\x12\x18\n" +
 	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1e\n" +
-	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:e\x9a\xb5\x18a\b\x10\x1a5to decide who may read and write, and to name authors*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"o\n" +
+	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\rCurrentMember\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\x04R\x04from:J\x9a\xb5\x18F\b\x14\x1a\x1ato know who hears an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"Y\n" +
-	"\x05Staff:P\x9a\xb5\x18L\b\x1c\x1a to list the admins and the owner*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x98\x01\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from:b\x9a\xb5\x18^\b\x14\x1a2to deliver messages and updates to current members*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\\\n" +
+	"\x05Staff:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:N\x9a\xb5\x18J\b\x11\x1a\x1eto name the author of an event*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf0\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe5\n" +
 	"\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
@@ -1971,26 +1971,26 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
 	"\x06LISTED\x10\x02\x12\n" +
 	"\n" +
-	"\x06PUBLIC\x10\x03:^\x9a\xb5\x18Z\b\x12\x1a<to know what the conversation is and what its members may do*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xd9\x01\n" +
+	"\x06PUBLIC\x10\x03:S\x9a\xb5\x18O\b\x12\x1a1to keep a chat’s details and member permissions*\x12conversations/<id>0\x03@\x01X\x01J\x04\b\x17\x10\x18\"\xd9\x01\n" +
 	"\vPermissions\x12!\n" +
 	"\x04send\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04send\x12%\n" +
 	"\x06invite\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x06invite\x12.\n" +
 	"\vchange_info\x18\x03 \x01(\x0e2\r.kith.v1.RoleR\n" +
 	"changeInfo\x12\x1f\n" +
 	"\x03pin\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x03pin\x12/\n" +
-	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"t\n" +
-	"\rHiddenMessage:c\x9a\xb5\x18_\b\x13\x1a6to keep from a person what they deleted for themselves*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\xa8\x01\n" +
+	"\bwithheld\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\bwithheld\"g\n" +
+	"\rHiddenMessage:V\x9a\xb5\x18R\b\x13\x1a)to hide messages you deleted for yourself*\x19conversations/<id>/hidden0\x03@\x01J\x02\x02\x01X\x02\"\xbd\x01\n" +
 	"\vHiddenCount\x12\x18\n" +
 	"\amembers\x18\x01 \x01(\rR\amembers\x12\"\n" +
-	"\rerased_by_all\x18\x02 \x01(\bR\verasedByAll:[\x9a\xb5\x18W\b\x15\x1aJto erase what everybody has deleted, and to join no text that somebody has0\x03@\x01J\x01\x01X\x02\"d\n" +
+	"\rerased_by_all\x18\x02 \x01(\bR\verasedByAll:p\x9a\xb5\x18l\b\x15\x1a_to erase messages that every member has deleted, and to avoid attaching deleted text to updates0\x03@\x01J\x01\x01X\x02\"e\n" +
 	"\rMessageBitmap\x12\x12\n" +
-	"\x04bits\x18\x01 \x01(\fR\x04bits:?\x9a\xb5\x18;\b\x17\x1a\x17to count what is unread0\x01@\x01J\x03\x02\a\x06R\x06memberR\x04markR\x05blockX\x01\"d\n" +
+	"\x04bits\x18\x01 \x01(\fR\x04bits:@\x9a\xb5\x18<\b\x17\x1a\x18to count unread messages0\x01@\x01J\x03\x02\a\x06R\x06memberR\x04markR\x05blockX\x01\"e\n" +
 	"\x0fExpiryWatermark\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
-	"\aordinal\x18\x02 \x01(\x04R\aordinal:%\x9a\xb5\x18!\b\x18\x1a\x17to count what is unread0\x03@\x01X\x01\"\xac\x01\n" +
+	"\aordinal\x18\x02 \x01(\x04R\aordinal:&\x9a\xb5\x18\"\b\x18\x1a\x18to count unread messages0\x03@\x01X\x01\"\xa7\x01\n" +
 	"\x0eRecentlyHidden\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x06R\brevision\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs:j\x9a\xb5\x18f\b\x19\x1aHto tell a person's other devices what that person deleted for themselves0\x018\x01@\x01J\x02\x02\aR\x06memberR\x04timeX\x01*>\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs:e\x9a\xb5\x18a\b\x19\x1aCto update your other devices when you delete a message for yourself0\x018\x01@\x01J\x02\x02\aR\x06memberR\x04timeX\x01*>\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

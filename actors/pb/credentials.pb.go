@@ -60,16 +60,16 @@ func (*ListCredentialsRequest) Descriptor() ([]byte, []int) {
 type ListCredentialsResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Credentials []*CredentialItem      `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
-	Confirmed   bool                   `protobuf:"varint,2,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // This device can change them without Confirm.
-	// This device has signed in unusually. It can change them from this time on, in Unix milliseconds, or
-	// when another device has recognized it. 0: now.
+	Confirmed   bool                   `protobuf:"varint,2,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // True if this device has authenticated recently, so it does not need to call Confirm.
+	// If this device is restricted after an unusual sign-in, when it becomes trusted, in Unix milliseconds;
+	// otherwise zero. Another device can lift the restriction earlier with Recognize.
 	TrustedAt       int64                 `protobuf:"varint,3,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"`
-	ResetAt         int64                 `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`                         // As in ResetSignInResponse; 0: nobody waits.
-	Unusual         []*UnusualSignIn      `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Of other devices, until they are recognized or signed out from here.
-	NumberConfirmed bool                  `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // This device has lately had a code for the phone number, so it can change it.
-	NewNumber       *CredentialItem       `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // It waits, because there was no code for the old one. added_at is the end.
+	ResetAt         int64                 `protobuf:"varint,4,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`                         // As in ResetSignInResponse. Zero if no reset is pending.
+	Unusual         []*UnusualSignIn      `protobuf:"bytes,5,rep,name=unusual,proto3" json:"unusual,omitempty"`                                         // Sign-ins on other devices that the user should review with Recognize.
+	NumberConfirmed bool                  `protobuf:"varint,6,opt,name=number_confirmed,json=numberConfirmed,proto3" json:"number_confirmed,omitempty"` // True if this device recently verified the current phone number, so it can change it.
+	NewNumber       *CredentialItem       `protobuf:"bytes,7,opt,name=new_number,json=newNumber,proto3" json:"new_number,omitempty"`                    // A pending phone number change. Its `added_at` is when it takes effect.
 	Former          *FormerCredentialItem `protobuf:"bytes,8,opt,name=former,proto3" json:"former,omitempty"`
-	Anchor          *CredentialItem       `protobuf:"bytes,9,opt,name=anchor,proto3" json:"anchor,omitempty"` // With `former`, it may not be among the credentials.
+	Anchor          *CredentialItem       `protobuf:"bytes,9,opt,name=anchor,proto3" json:"anchor,omitempty"` // The recovery credential. If `former` is set, it may be missing from `credentials`.
 	Reclaim         *ReclaimItem          `protobuf:"bytes,10,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -175,14 +175,17 @@ func (x *ListCredentialsResponse) GetReclaim() *ReclaimItem {
 	return nil
 }
 
-// A FormerCredentialItem says that the anchor was replaced or removed, or put behind a second password.
+// A FormerCredentialItem describes a recent change that account recovery can still undo: the recovery
+// credential was replaced or removed, or two-step verification was turned on.
 type FormerCredentialItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
-	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like until.
-	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                 // It can take the account back.
-	// Ask whether it was them. The device that has made the change asks some hours later, as for a reminder.
+	LeftAt int64                  `protobuf:"varint,3,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // When the change was made, in Unix milliseconds.
+	Until  int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                 // The deadline for undoing the change, in Unix milliseconds.
+	// If true, ask the user whether they made the change. On the device that made it, this becomes true only
+	// after `new_device_reminder`.
 	Warn bool `protobuf:"varint,5,opt,name=warn,proto3" json:"warn,omitempty"`
-	// The account still has it. The change is a second password, where there was none.
+	// True if the change was turning on two-step verification. The account still has its recovery
+	// credential.
 	SecondPassword bool `protobuf:"varint,6,opt,name=second_password,json=secondPassword,proto3" json:"second_password,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -246,12 +249,12 @@ func (x *FormerCredentialItem) GetSecondPassword() bool {
 	return false
 }
 
-// A ReclaimItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
-// can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
+// A ReclaimItem describes a pending account recovery. Until it completes, credential changes, data exports
+// and account deletion are blocked. Show a warning on every device except the one that requested it.
 type ReclaimItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
-	Here          bool                   `protobuf:"varint,2,opt,name=here,proto3" json:"here,omitempty"` // This device has asked for it, and stays signed in.
+	Here          bool                   `protobuf:"varint,2,opt,name=here,proto3" json:"here,omitempty"` // True if this device requested the recovery, and will stay signed in.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,8 +375,8 @@ type UnusualSignIn struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
 	Entry    *SecurityEntry         `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
-	// The device was approved or recognized when it was new. That may have been somebody who had an unlocked
-	// phone in their hand, so the owner is asked again some hours later.
+	// True if this is a follow-up check a few hours after the sign-in. The user is asked again because the
+	// first approval may have come from someone holding their unlocked phone.
 	Reminder      bool `protobuf:"varint,3,opt,name=reminder,proto3" json:"reminder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -433,8 +436,9 @@ func (x *UnusualSignIn) GetReminder() bool {
 type ConfirmIdentityRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Proof        *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
-	Installation *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
-	// The proof is a code for the phone number, which they want to change. It does not replace a second factor.
+	Installation *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // The installation that requested the challenge from SignIn.
+	// True if the proof is a code sent to the current phone number, in order to change that number. It does
+	// not count as a second factor.
 	Number        bool `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -530,13 +534,14 @@ func (*ConfirmIdentityResponse) Descriptor() ([]byte, []int) {
 type AddCredentialRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Proof    *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
-	Recovery bool                   `protobuf:"varint,2,opt,name=recovery,proto3" json:"recovery,omitempty"` // The mail address is the one that recovers the second password.
-	Label    string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`        // Of a passkey.
-	// For server keys, instead of a proof: a mail address or a phone number that the app has verified.
+	Recovery bool                   `protobuf:"varint,2,opt,name=recovery,proto3" json:"recovery,omitempty"` // Adds the email address as the recovery email for the second password.
+	Label    string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`        // A display name for a passkey, at most 64 characters.
+	// For server keys only: an email address or phone number that the app has verified. Replaces `proof`.
 	Verified     string        `protobuf:"bytes,4,opt,name=verified,proto3" json:"verified,omitempty"`
-	Installation *Installation `protobuf:"bytes,5,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
-	// They cannot get a code for their old phone number. Then the new one waits, all their devices are told, and
-	// each can stop it. If the old number is their only credential, this needs no confirmation.
+	Installation *Installation `protobuf:"bytes,5,opt,name=installation,proto3" json:"installation,omitempty"` // The installation that requested the challenge from SignIn.
+	// True if the user cannot receive a code at their old phone number. The change is then delayed by
+	// `new_number_delay`, and all devices are notified so that they can cancel it. If the old number is the
+	// only credential, Confirm is not required.
 	NumberLost    bool `protobuf:"varint,6,opt,name=number_lost,json=numberLost,proto3" json:"number_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -652,7 +657,7 @@ func (*AddCredentialResponse) Descriptor() ([]byte, []int) {
 
 type NewPasskeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // Of the account, as the person's device shows it. The server does not store it.
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // The account name that the passkey manager displays. It is not stored on the server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -749,8 +754,8 @@ func (x *NewPasskeyResponse) GetOptions() string {
 type SetPasswordRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Password      string                 `protobuf:"bytes,1,opt,name=password,proto3" json:"password,omitempty"`
-	Second        bool                   `protobuf:"varint,2,opt,name=second,proto3" json:"second,omitempty"` // Set the second password.
-	Hint          string                 `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`      // Of the second password.
+	Second        bool                   `protobuf:"varint,2,opt,name=second,proto3" json:"second,omitempty"` // Sets the second password, for two-step verification.
+	Hint          string                 `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`      // A hint for the second password, at most 64 characters.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -977,10 +982,10 @@ func (x *ShowLinkRequest) GetLink() string {
 type ShowLinkResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Challenge     string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"`
-	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // As it describes itself.
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // The new device's self-reported model and operating system.
 	Network       string                 `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
-	Nearby        bool                   `protobuf:"varint,4,opt,name=nearby,proto3" json:"nearby,omitempty"` // It is in the same network as the caller.
-	City          string                 `protobuf:"bytes,5,opt,name=city,proto3" json:"city,omitempty"`      // Where its network is, if the server knows.
+	Nearby        bool                   `protobuf:"varint,4,opt,name=nearby,proto3" json:"nearby,omitempty"` // True if the new device is on the same network as the caller.
+	City          string                 `protobuf:"bytes,5,opt,name=city,proto3" json:"city,omitempty"`      // The new device's city, based on its IP address. Empty if unknown.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1054,9 +1059,10 @@ type RecognizeDeviceRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	DeviceId  string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	// It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-	// credentials that they have added are removed, except a second password, the last way to sign in, the anchor, and
-	// those of a device that was recognized before, or let in by a link.
+	// True if the user does not recognize the sign-in. The device is signed out, along with any newer
+	// unrecognized devices. The credentials that those devices added are removed, except for:
+	//   - the second password, the recovery credential and the last sign-in method;
+	//   - credentials added by a device that was previously recognized or linked by QR code.
 	Stranger      bool `protobuf:"varint,3,opt,name=stranger,proto3" json:"stranger,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1150,9 +1156,10 @@ func (*RecognizeDeviceResponse) Descriptor() ([]byte, []int) {
 }
 
 type SetResetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Wanted        bool                   `protobuf:"varint,2,opt,name=wanted,proto3" json:"wanted,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// True starts the reset, and false cancels it.
+	Wanted        bool `protobuf:"varint,2,opt,name=wanted,proto3" json:"wanted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1320,7 +1327,7 @@ func (*StopNewNumberResponse) Descriptor() ([]byte, []int) {
 type StopReclaimRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proof         *Proof                 `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
-	Installation  *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // That has got the challenge from SignIn.
+	Installation  *Installation          `protobuf:"bytes,2,opt,name=installation,proto3" json:"installation,omitempty"` // The installation that requested the challenge from SignIn.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1460,7 +1467,7 @@ func (x *SecurityLogRequest) GetLimit() uint32 {
 type SecurityLogResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*SecurityEntry       `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Of the next page; empty: there is none.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1509,7 +1516,8 @@ func (x *SecurityLogResponse) GetCursor() string {
 	return ""
 }
 
-// CredentialsChanged says that Credentials.List returns something else now.
+// CredentialsChanged is sent to a user's devices when their credentials or security warnings change.
+// Refetch them with Credentials.List.
 type CredentialsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	What          SecurityEntry_What     `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.SecurityEntry_What" json:"what,omitempty"` // The entry that was added to the security log, if any.
@@ -1554,7 +1562,7 @@ func (x *CredentialsChanged) GetWhat() SecurityEntry_What {
 	return SecurityEntry_WHAT_UNSPECIFIED
 }
 
-// SignedIn says that a device has proved who uses it.
+// SignedIn is sent to a user's devices when a device signs in to the account.
 type SignedIn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`

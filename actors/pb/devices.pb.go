@@ -1315,7 +1315,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\ftoken_reused\x18\x05 \x01(\bR\vtokenReused:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xec\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xe7\x02\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1327,20 +1327,20 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
 	"\x04city\x18\t \x01(\tR\x04city\x12\x1a\n" +
 	"\x05extra\x18\n" +
-	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:a\x9a\xb5\x18]\b)\x1a%to show them where they are signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:\\\x9a\xb5\x18X\b)\x1a to show where you’re signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
 	"device_ttlr\fconnected_at\"\x87\x01\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +
 	"\trotations\x18\x02 \x01(\x04R\trotations\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x06R\arequest\x12\x18\n" +
 	"\acreated\x18\x04 \x01(\bR\acreated\x12\x1c\n" +
-	"\treclaimed\x18\x05 \x01(\bR\treclaimed\"\xfa\x01\n" +
+	"\treclaimed\x18\x05 \x01(\bR\treclaimed\"\xe9\x01\n" +
 	"\tSignedOut\x123\n" +
 	"\adevices\x18\x01 \x03(\v2\x19.kith.v1.SignedOut.DeviceR\adevices\x12%\n" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +
 	"\x06Device\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough:P\x9a\xb5\x18L\b*\x1a9to refuse the tokens of devices that they have signed out*\adevices0\x01@\x01X\x01*\xa9\x01\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough:?\x9a\xb5\x18;\b*\x1a(to deny access to devices you signed out*\adevices0\x01@\x01X\x01*\xa9\x01\n" +
 	"\vRequirement\x12\x1b\n" +
 	"\x17REQUIREMENT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vDECLARE_AGE\x10\x01\x12\f\n" +

@@ -21,23 +21,22 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ListDialogsRequest selects dialogs by their last message, latest first. If a conversation
-// has no message, the time when the user joined counts. When a message arrives while a client
-// reads the pages, its dialog moves to the front; the client learns this from the live event.
-// Users with more than a few thousand conversations get them in several parts; only the
-// dialogs within a part are in this order.
+// ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
+// joining, newest first. A new message moves its dialog to the front even during pagination, so clients
+// must also apply live events. A list of more than a few thousand dialogs is split into partitions that
+// are sorted separately.
 type ListDialogsRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
-	Cursor      string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`                               // From the previous page; empty: the first.
-	Limit       uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                // The profile's page size is the default and the maximum.
-	Archived    bool                   `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`                          // Return the archived dialogs instead of the others.
-	PinnedFirst bool                   `protobuf:"varint,4,opt,name=pinned_first,json=pinnedFirst,proto3" json:"pinned_first,omitempty"` // Return the pinned dialogs first, in the order of their places.
-	Totals      bool                   `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`                              // Also return the totals of unread messages in all dialogs.
-	People      bool                   `protobuf:"varint,6,opt,name=people,proto3" json:"people,omitempty"`                              // Also return the cards of the people in this page.
-	// Return the requests instead: conversations with people who need the caller's consent to write
-	// to them, and have written something. `archived` is then ignored.
+	Cursor      string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`                               // The cursor from the previous page. Omit it for the first page.
+	Limit       uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                // The maximum number of dialogs. Defaults to, and is capped at, the policy's page size.
+	Archived    bool                   `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`                          // Return only archived dialogs.
+	PinnedFirst bool                   `protobuf:"varint,4,opt,name=pinned_first,json=pinnedFirst,proto3" json:"pinned_first,omitempty"` // Return pinned dialogs first, in pin order.
+	Totals      bool                   `protobuf:"varint,5,opt,name=totals,proto3" json:"totals,omitempty"`                              // Include unread totals for the whole list.
+	People      bool                   `protobuf:"varint,6,opt,name=people,proto3" json:"people,omitempty"`                              // Include the cards of the users that the page refers to.
+	// Return only message requests: direct conversations that contain a message and that the caller has not
+	// accepted. Overrides `archived`.
 	Requests bool `protobuf:"varint,7,opt,name=requests,proto3" json:"requests,omitempty"`
-	// Return the hidden dialogs instead, archived or not. They are in no other list.
+	// Return only hidden dialogs, whether or not they are archived.
 	Hidden        bool `protobuf:"varint,8,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -136,9 +135,8 @@ type ListDialogsResponse struct {
 	Dialogs []*DialogItem          `protobuf:"bytes,1,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
 	Cursor  string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	Totals  *UnreadTotals          `protobuf:"bytes,3,opt,name=totals,proto3" json:"totals,omitempty"` // Set if `totals` was requested.
-	// The people to whom the page refers, if `people` was requested: the caller, the other person in
-	// a direct conversation, and the author of a last message. Each is listed once. If the page has
-	// no room for somebody, use People.Get.
+	// If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
+	// the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
 	People        []*PersonItem `protobuf:"bytes,4,rep,name=people,proto3" json:"people,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -205,16 +203,16 @@ func (x *ListDialogsResponse) GetPeople() []*PersonItem {
 type DialogItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	// User id of the other person in a direct conversation. If they were erased, it is "(deleted)".
+	// The other user's ID in a direct conversation, or "(deleted)" if that user was erased.
 	Peer     string          `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
 	JoinedAt int64           `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
 	Settings *DialogSettings `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	State    *DialogState    `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // Absent: the user is not a member of the conversation at this moment.
+	State    *DialogState    `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"` // Absent if the caller is not currently a member.
 	At       int64           `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`      // The time by which the list is ordered, in Unix milliseconds.
 	Info     *DialogInfo     `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"`   // Absent if `state` is absent, or if `side` is CLOSED.
-	// Of a direct conversation. ASKED: it is a request; show it apart from the others, do not notify
-	// the user, and load no media before they accept it. CLOSED: the user has blocked the other
-	// person; show what was said before, without a field to write in.
+	// The caller's side of a direct conversation. ASKED is a message request: list it separately, show no
+	// notifications, and load no media until it is accepted. CLOSED means that the caller blocked the peer:
+	// show the history without a message input.
 	Side          Side `protobuf:"varint,8,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -306,18 +304,19 @@ func (x *DialogItem) GetSide() Side {
 	return Side_SIDE_UNSPECIFIED
 }
 
-// UnreadTotals contains totals over all dialogs in the list, or over the largest number that
-// one request may read. Archived and hidden dialogs are counted only when they are requested.
-// Requests are not included.
+// UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
+// can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
+// are the selected list.
 type UnreadTotals struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Unread      uint64                 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"`                              // Unread messages in dialogs that are not muted.
 	UnreadMuted uint64                 `protobuf:"varint,2,opt,name=unread_muted,json=unreadMuted,proto3" json:"unread_muted,omitempty"` // Unread messages in muted dialogs.
 	// Dialogs that are not muted and have unread messages or an unread mark.
-	Dialogs       uint32 `protobuf:"varint,3,opt,name=dialogs,proto3" json:"dialogs,omitempty"`
+	Dialogs uint32 `protobuf:"varint,3,opt,name=dialogs,proto3" json:"dialogs,omitempty"`
+	// Muted dialogs that have unread messages or an unread mark.
 	DialogsMuted  uint32 `protobuf:"varint,4,opt,name=dialogs_muted,json=dialogsMuted,proto3" json:"dialogs_muted,omitempty"`
 	Mentions      uint64 `protobuf:"varint,5,opt,name=mentions,proto3" json:"mentions,omitempty"` // Unread mentions in all dialogs.
-	Requests      uint32 `protobuf:"varint,6,opt,name=requests,proto3" json:"requests,omitempty"` // Number of requests, read or not.
+	Requests      uint32 `protobuf:"varint,6,opt,name=requests,proto3" json:"requests,omitempty"` // The number of pending message requests, read or unread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,12 +396,12 @@ func (x *UnreadTotals) GetRequests() uint32 {
 // DialogSettings contains the user's settings for a dialog.
 type DialogSettings struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Pinned        uint32                 `protobuf:"varint,1,opt,name=pinned,proto3" json:"pinned,omitempty"`                           // Place among the pinned dialogs, from 1; 0: not pinned.
-	MutedUntil    int64                  `protobuf:"varint,2,opt,name=muted_until,json=mutedUntil,proto3" json:"muted_until,omitempty"` // Unix milliseconds; 0: not muted.
+	Pinned        uint32                 `protobuf:"varint,1,opt,name=pinned,proto3" json:"pinned,omitempty"`                           // The 1-based position among pinned dialogs, or 0 if not pinned.
+	MutedUntil    int64                  `protobuf:"varint,2,opt,name=muted_until,json=mutedUntil,proto3" json:"muted_until,omitempty"` // When the mute ends, in Unix milliseconds, or 0 if not muted.
 	Archived      bool                   `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`
 	Draft         *Draft                 `protobuf:"bytes,4,opt,name=draft,proto3" json:"draft,omitempty"`
 	UnreadMark    bool                   `protobuf:"varint,5,opt,name=unread_mark,json=unreadMark,proto3" json:"unread_mark,omitempty"` // The user has marked the dialog as unread.
-	Hidden        bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                           // Show it only in the list of hidden dialogs, and show no notifications for it.
+	Hidden        bool                   `protobuf:"varint,6,opt,name=hidden,proto3" json:"hidden,omitempty"`                           // Clients should list the dialog only among hidden dialogs, and suppress its notifications.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -479,12 +478,11 @@ func (x *DialogSettings) GetHidden() bool {
 	return false
 }
 
-// Draft is a message that the user has begun to write. The draft that was saved last replaces
-// earlier ones.
+// A Draft is an unsent message. Each dialog stores only the most recently saved draft.
 type Draft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	ReplySeq      uint64                 `protobuf:"varint,2,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"` // Seq of the message to which it replies; 0: none.
+	ReplySeq      uint64                 `protobuf:"varint,2,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"` // The seq of the message being replied to, or 0.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                             // Unix milliseconds.
 	Entities      []*TextEntity          `protobuf:"bytes,4,rep,name=entities,proto3" json:"entities,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -554,12 +552,13 @@ func (x *Draft) GetEntities() []*TextEntity {
 // true. Each change is returned once.
 type SyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	Limit uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // Dialogs in a page. The profile's page size is the default and the maximum.
-	// Number of missed events for each dialog, the latest ones. The default is 20; the maximum
-	// is the profile's page size for history.
+	// The token from the previous response. Omit it for a full sync.
+	Token string `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // The maximum number of dialogs. Defaults to, and is capped at, the policy's page size.
+	// How many of the most recent missed events to return per dialog. Defaults to 20, and is capped at
+	// `history_page`.
 	Events        uint32 `protobuf:"varint,3,opt,name=events,proto3" json:"events,omitempty"`
-	People        bool   `protobuf:"varint,4,opt,name=people,proto3" json:"people,omitempty"` // Also return the cards of the people in this page.
+	People        bool   `protobuf:"varint,4,opt,name=people,proto3" json:"people,omitempty"` // Include the cards of the users that the page refers to.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -624,10 +623,9 @@ func (x *SyncRequest) GetPeople() bool {
 
 type SyncResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"` // For the next page or, if `more` is false, for the next sync.
+	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"` // The token for the next page or, if `more` is false, for the next sync.
 	More  bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
-	// The token is not valid here. Delete all local data; this response starts again from the
-	// beginning.
+	// Whether the token was not recognized. If so, discard all local data; this response starts a full sync.
 	Reset_        bool            `protobuf:"varint,3,opt,name=reset,proto3" json:"reset,omitempty"`
 	Dialogs       []*SyncedDialog `protobuf:"bytes,4,rep,name=dialogs,proto3" json:"dialogs,omitempty"`
 	People        []*PersonItem   `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"` // As in ListDialogsResponse.
@@ -700,20 +698,21 @@ func (x *SyncResponse) GetPeople() []*PersonItem {
 	return nil
 }
 
-// SyncedDialog is a dialog in which something has changed. Its state is the current one; its
-// events are those from before the first page was requested.
+// A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
+// the sync's first page was requested.
 type SyncedDialog struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Dialog *DialogItem            `protobuf:"bytes,1,opt,name=dialog,proto3" json:"dialog,omitempty"`
-	Left   bool                   `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"` // The user is no longer a member: delete the dialog. The other fields are empty.
-	// Some missed changes are not available: delete the local messages of this dialog and use
-	// History.
+	Left   bool                   `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"` // The caller is no longer a member, so delete the dialog. No state or events are included.
+	// Some missed changes are unavailable. Discard the dialog's local messages and reload them with
+	// Messages.History.
 	Reset_ bool `protobuf:"varint,3,opt,name=reset,proto3" json:"reset,omitempty"`
-	// In ascending order, with a Hole for each range that the user may not see.
+	// The missed events in ascending order, with a Hole for each range that the caller cannot see.
 	Events []*Event `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
-	// There are earlier missed events: delete the older local messages and use History.
+	// Older missed events were omitted. Discard the local messages that precede `events`, and reload them
+	// with Messages.History.
 	More    bool   `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
-	Through uint64 `protobuf:"varint,6,opt,name=through,proto3" json:"through,omitempty"` // The device now has the log of the conversation up to this seq.
+	Through uint64 `protobuf:"varint,6,opt,name=through,proto3" json:"through,omitempty"` // The seq up to which the device is now in sync.
 	// Seqs of messages that the user deleted for themselves on other devices.
 	Hidden        []uint64 `protobuf:"varint,7,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -799,8 +798,8 @@ func (x *SyncedDialog) GetHidden() []uint64 {
 	return nil
 }
 
-// SetPinnedRequest sets the place of a dialog among the pinned ones, from 1. Place 0 unpins
-// it. The dialogs behind it move.
+// SetPinnedRequest moves a dialog to the 1-based position `place` among the pinned dialogs, shifting later
+// ones down. A `place` of 0 unpins it.
 type SetPinnedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -901,7 +900,7 @@ type SetMutedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: not muted.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // When the mute ends, in Unix milliseconds. Zero unmutes the dialog.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1190,10 +1189,11 @@ type SetDraftRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Text           string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // If the text is empty and there is no reply, the draft is deleted.
-	ReplySeq       uint64                 `protobuf:"varint,4,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"`
-	Entities       []*TextEntity          `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The seq of the message being replied to, or 0.
+	ReplySeq      uint64        `protobuf:"varint,4,opt,name=reply_seq,json=replySeq,proto3" json:"reply_seq,omitempty"`
+	Entities      []*TextEntity `protobuf:"bytes,5,rep,name=entities,proto3" json:"entities,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetDraftRequest) Reset() {
@@ -1393,8 +1393,8 @@ func (*MarkUnreadResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{20}
 }
 
-// The seqs below are those of the join or leave event in the conversation. The event with the
-// higher seq is valid, whatever the order of arrival.
+// DialogJoinedRequest and DialogLeftRequest carry the seq of the join or leave event. The higher seq wins,
+// regardless of arrival order.
 type DialogJoinedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1595,18 +1595,18 @@ func (*DialogLeftResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{24}
 }
 
-// DialogSideChangedRequest has the user's side of a direct conversation after its latest change.
+// DialogSideChangedRequest carries the user's new side of a direct conversation.
 type DialogSideChangedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Turn           uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"` // Number of the change: the highest one is valid.
+	Turn           uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"` // Orders side changes. The highest value wins.
 	Peer           string                 `protobuf:"bytes,3,opt,name=peer,proto3" json:"peer,omitempty"`
 	UserId         string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Side           Side                   `protobuf:"varint,5,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
-	Gone           bool                   `protobuf:"varint,6,opt,name=gone,proto3" json:"gone,omitempty"`       // The dialog is removed.
-	Unaware        bool                   `protobuf:"varint,7,opt,name=unaware,proto3" json:"unaware,omitempty"` // There is no dialog, but the conversation has a row about the user.
+	Gone           bool                   `protobuf:"varint,6,opt,name=gone,proto3" json:"gone,omitempty"`       // Remove the dialog.
+	Unaware        bool                   `protobuf:"varint,7,opt,name=unaware,proto3" json:"unaware,omitempty"` // Create no dialog, and only record that the conversation stores data about the user.
 	Silent         bool                   `protobuf:"varint,8,opt,name=silent,proto3" json:"silent,omitempty"`   // As in Dialog.
-	Asks           bool                   `protobuf:"varint,9,opt,name=asks,proto3" json:"asks,omitempty"`       // The user has just begun the conversation as a request, whether that arrives or not.
+	Asks           bool                   `protobuf:"varint,9,opt,name=asks,proto3" json:"asks,omitempty"`       // The user just made a message request, whether or not it is delivered.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2004,13 +2004,14 @@ func (*DialogMentionResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_dialogs_dialogs_proto_rawDescGZIP(), []int{32}
 }
 
-// DialogJoined is sent when a conversation is added to the user's dialogs or requests.
+// DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
+// requests.
 type DialogJoined struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Peer           string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`
-	Side           Side                   `protobuf:"varint,3,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // ASKED: it is a request. Do not notify the user.
-	PageOf         string                 `protobuf:"bytes,4,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`  // User id of the owner, if it is the page of a person.
+	Side           Side                   `protobuf:"varint,3,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // ASKED indicates a message request, which should not trigger a notification.
+	PageOf         string                 `protobuf:"bytes,4,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`  // For a page, the owner's user ID.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2073,7 +2074,7 @@ func (x *DialogJoined) GetPageOf() string {
 	return ""
 }
 
-// DialogLeft is sent when a conversation is removed from the user's dialogs.
+// DialogLeft is sent to a user's devices when a conversation is removed from their chat list.
 type DialogLeft struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2118,7 +2119,7 @@ func (x *DialogLeft) GetConversationId() uint64 {
 	return 0
 }
 
-// MessagesHidden is sent when the user has deleted messages for themselves.
+// MessagesHidden is sent to a user's devices when the user deletes messages for themselves.
 type MessagesHidden struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2171,9 +2172,8 @@ func (x *MessagesHidden) GetSeqs() []uint64 {
 	return nil
 }
 
-// DialogChanged is sent when the user has changed the settings of a dialog, or their side of a
-// direct conversation: they have accepted a request, or blocked somebody. List and Sync return
-// the new state.
+// DialogChanged is sent to a user's devices when a dialog's settings or side change, for example after
+// accepting a message request or blocking the peer. Call List or Sync to get the new state.
 type DialogChanged struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2218,8 +2218,8 @@ func (x *DialogChanged) GetConversationId() uint64 {
 	return 0
 }
 
-// Mentioned is sent when a message mentions the user in a conversation to which they may not
-// be subscribed.
+// Mentioned is sent to a user's devices when the user is mentioned in a conversation that they may not be
+// subscribed to.
 type Mentioned struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2272,7 +2272,7 @@ func (x *Mentioned) GetSeq() uint64 {
 	return 0
 }
 
-// A Dialog is a user's own row about a conversation.
+// A Dialog is an entry in a user's chat list.
 type Dialog struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Left     bool                   `protobuf:"varint,1,opt,name=left,proto3" json:"left,omitempty"`
@@ -2282,10 +2282,10 @@ type Dialog struct {
 	Revision uint64                 `protobuf:"fixed64,5,opt,name=revision,proto3" json:"revision,omitempty"`
 	Settings *DialogSettings        `protobuf:"bytes,6,opt,name=settings,proto3" json:"settings,omitempty"`
 	Came     uint64                 `protobuf:"varint,7,opt,name=came,proto3" json:"came,omitempty"`                   // Seq of the DialogJoined event in the user's own log.
-	Side     Side                   `protobuf:"varint,8,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // Of a direct conversation.
-	// Number of the change of the side to which this row belongs. The changes of both people count.
+	Side     Side                   `protobuf:"varint,8,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // Set only for direct conversations.
+	// The value of Conversation.turns when the side was set. It counts the changes of both users.
 	Turn          uint32 `protobuf:"varint,9,opt,name=turn,proto3" json:"turn,omitempty"`
-	Silent        bool   `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"` // The other person has opened the conversation, and the user has not answered.
+	Silent        bool   `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"` // The peer opened the conversation, and the user has not replied.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2390,8 +2390,8 @@ func (x *Dialog) GetSilent() bool {
 	return false
 }
 
-// A DialogEntry contains the commit in which the user last joined a conversation. A device
-// that last synced before this commit must load the dialog from the beginning.
+// A DialogEntry records the revision at which the user last joined a conversation. A device that last
+// synced before that revision must reload the dialog.
 type DialogEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -2436,7 +2436,7 @@ func (x *DialogEntry) GetRevision() uint64 {
 	return 0
 }
 
-// PinnedDialogs contains the pinned dialogs in their order.
+// PinnedDialogs lists the pinned dialogs in display order.
 type PinnedDialogs struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"`
@@ -2642,7 +2642,7 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\tMentioned\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:\n" +
-	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xfd\x02\n" +
+	"\x92\xb5\x18\x06\bD\x10\x02\x18\x01\"\xf5\x02\n" +
 	"\x06Dialog\x12\x12\n" +
 	"\x04left\x18\x01 \x01(\bR\x04left\x12\x12\n" +
 	"\x04peer\x18\x02 \x01(\tR\x04peer\x12\x1b\n" +
@@ -2654,11 +2654,11 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x04side\x18\b \x01(\x0e2\r.kith.v1.SideR\x04side\x12\x18\n" +
 	"\x04turn\x18\t \x01(\rB\x04\xb0\xb5\x18\x01R\x04turn\x12\x16\n" +
 	"\x06silent\x18\n" +
-	" \x01(\bR\x06silent:\\\x9a\xb5\x18X\b \x1a@to list their conversations and to connect their devices to them*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"h\n" +
+	" \x01(\bR\x06silent:T\x9a\xb5\x18P\b \x1a8to list your chats and keep them updated on your devices*\adialogs0\x018\x01@\x01J\x01\x04X\x01\"]\n" +
 	"\vDialogEntry\x12\x1a\n" +
-	"\brevision\x18\x01 \x01(\x06R\brevision:=\x9a\xb5\x189\b!\x1a*to know what a device of theirs has missed0\x018\x01@\x01J\x01\x04X\x01\"j\n" +
+	"\brevision\x18\x01 \x01(\x06R\brevision:2\x9a\xb5\x18.\b!\x1a\x1fto sync changes to your devices0\x018\x01@\x01J\x01\x04X\x01\"\x7f\n" +
 	"\rPinnedDialogs\x12)\n" +
-	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:.\x9a\xb5\x18*\b\"\x1a\x17to keep dialogs in view*\adialogs0\x01@\x01X\x012\x82\t\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds:C\x9a\xb5\x18?\b\"\x1a,to keep pinned chats at the top of your list*\adialogs0\x01@\x01X\x012\x82\t\n" +
 	"\aDialogs\x12N\n" +
 	"\x04List\x12\x1b.kith.v1.ListDialogsRequest\x1a\x1c.kith.v1.ListDialogsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12@\n" +
 	"\x04Sync\x12\x14.kith.v1.SyncRequest\x1a\x15.kith.v1.SyncResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +

@@ -22,11 +22,12 @@ const (
 )
 
 type OpenDirectRequest struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	UserId    string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	RequestId string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// A conversation that the caller shares with the other person, from which the client opens
-	// this one. People who share one may be allowed more. 0: none.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The user to chat with.
+	UserId    string `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
+	// users who share one.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -86,7 +87,7 @@ func (x *OpenDirectRequest) GetConversationId() uint64 {
 type OpenDirectResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Opened         bool                   `protobuf:"varint,2,opt,name=opened,proto3" json:"opened,omitempty"` // False: the conversation already existed.
+	Opened         bool                   `protobuf:"varint,2,opt,name=opened,proto3" json:"opened,omitempty"` // Whether this call created the conversation.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -365,7 +366,7 @@ func (x *ClearDirectRequest) GetConversationId() uint64 {
 
 type ClearDirectResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the MessagesExpired event; 0: there were no messages.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the MessagesExpired event, or 0 if there were no messages.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -462,11 +463,11 @@ func (x *CheckDirectAccessRequest) GetConversationId() uint64 {
 type CheckDirectAccessResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Side  Side                   `protobuf:"varint,1,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"`
-	// If the user had neither blocked nor excepted the other person, they would be asked.
+	// Whether this would be a message request, ignoring blocks and per-user exceptions.
 	Asks          bool   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`
-	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                        // End of the user's log: this answer includes all blocks up to there.
-	ByGroup       bool   `protobuf:"varint,4,opt,name=by_group,json=byGroup,proto3" json:"by_group,omitempty"` // Without the group that they share, the user would be asked.
-	TooMany       bool   `protobuf:"varint,5,opt,name=too_many,json=tooMany,proto3" json:"too_many,omitempty"` // It would be a request, and the caller has made too many.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                        // The latest seq of the user's log. The response reflects all blocks up to it.
+	ByGroup       bool   `protobuf:"varint,4,opt,name=by_group,json=byGroup,proto3" json:"by_group,omitempty"` // Whether a message request would be required without the shared group.
+	TooMany       bool   `protobuf:"varint,5,opt,name=too_many,json=tooMany,proto3" json:"too_many,omitempty"` // Whether a message request is required and the caller's daily quota is exhausted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -688,13 +689,13 @@ func (*CountRequestResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_directs_directs_proto_rawDescGZIP(), []int{13}
 }
 
-// SetDirectBlockedRequest names the other person. The caller is the one who has changed their mind.
+// SetDirectBlockedRequest reports that the caller has blocked or unblocked `user_id`.
 type SetDirectBlockedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Blocked       bool                   `protobuf:"varint,2,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                     // Seq of PersonBlocked or PersonUnblocked in the caller's log.
-	Side          Side                   `protobuf:"varint,4,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // The side that the caller has for the other person now.
+	Side          Side                   `protobuf:"varint,4,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // The caller's side according to their current privacy rules.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -961,7 +962,7 @@ func (x *CloseForMinorResponse) GetClosed() bool {
 	return false
 }
 
-// DirectOpened is the first event of a direct conversation.
+// DirectOpened is sent to the members of a direct conversation when it is created, as its first event.
 type DirectOpened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
@@ -1006,14 +1007,14 @@ func (x *DirectOpened) GetUserIds() []string {
 	return nil
 }
 
-// A DirectAccess contains what one of two people has decided about the other. It exists before
-// their conversation does, so that an opening which was allowed a moment ago still meets a block.
+// A DirectAccess records whether one user has blocked or declined the other. It can exist before the
+// conversation does, so that a block that races with Open still takes effect.
 type DirectAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Blocked       bool                   `protobuf:"varint,1,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                     // Seq of the last block or unblock in the user's log.
-	Side          Side                   `protobuf:"varint,3,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // The side that their rules gave the other person then.
-	Declined      bool                   `protobuf:"varint,4,opt,name=declined,proto3" json:"declined,omitempty"`           // They have declined a request. Another request does not reach them.
+	Side          Side                   `protobuf:"varint,3,opt,name=side,proto3,enum=kith.v1.Side" json:"side,omitempty"` // The user's side according to their privacy rules at that seq.
+	Declined      bool                   `protobuf:"varint,4,opt,name=declined,proto3" json:"declined,omitempty"`           // The user declined a message request, so further requests are not delivered.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1076,7 +1077,7 @@ func (x *DirectAccess) GetDeclined() bool {
 	return false
 }
 
-// RequestQuota says how many strangers the user has asked lately: for a direct conversation, or to follow them.
+// RequestQuota tracks the user's recent message requests and follow requests to strangers.
 type RequestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.DailyQuota.
@@ -1179,14 +1180,14 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x06closed\x18\x01 \x01(\bR\x06closed\"5\n" +
 	"\fDirectOpened\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
-	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xf7\x01\n" +
+	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xe8\x01\n" +
 	"\fDirectAccess\x12\x18\n" +
 	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x16\n" +
 	"\x03seq\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12'\n" +
 	"\x04side\x18\x03 \x01(\x0e2\r.kith.v1.SideB\x04\xb0\xb5\x18\x01R\x04side\x12\x1a\n" +
-	"\bdeclined\x18\x04 \x01(\bR\bdeclined:p\x9a\xb5\x18l\b\xb8\x01\x1aCto keep out of a conversation whom the user has blocked or declined*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"y\n" +
+	"\bdeclined\x18\x04 \x01(\bR\bdeclined:a\x9a\xb5\x18]\b\xb8\x01\x1a4to stop messages from people you blocked or declined*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"v\n" +
 	"\fRequestQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:F\x9a\xb5\x18B\b\xb9\x01\x1a.to limit how many strangers the user writes to*\adialogs0\x01@\x01X\x012\xbd\a\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:C\x9a\xb5\x18?\b\xb9\x01\x1a+to limit how many message requests you send*\adialogs0\x01@\x01X\x012\xbd\a\n" +
 	"\aDirects\x12R\n" +
 	"\x04Open\x12\x1a.kith.v1.OpenDirectRequest\x1a\x1b.kith.v1.OpenDirectResponse\"\x11\x8a\xb5\x18\r\b\x02\"\auser_id@\x01\x12`\n" +
 	"\x06Accept\x12\x1c.kith.v1.AcceptDirectRequest\x1a\x1d.kith.v1.AcceptDirectResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12e\n" +

@@ -23,8 +23,8 @@ const (
 
 type ReportMeetingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`  // Six hours: Unix seconds / 21,600.
-	Words         [][]byte               `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"` // 16 bytes each.
+	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`  // The six-hour period, computed as Unix seconds / 21,600.
+	Words         [][]byte               `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"` // The tokens, 16 bytes each.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -154,11 +154,12 @@ func (x *ListEncountersRequest) GetCursor() string {
 }
 
 type ListEncountersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Offered       bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"` // The caller can turn encounters on: this server has them, and they are no minor.
-	On            bool                   `protobuf:"varint,2,opt,name=on,proto3" json:"on,omitempty"`
-	People        []*MetPerson           `protobuf:"bytes,3,rep,name=people,proto3" json:"people,omitempty"` // In no order that means anything.
-	Cursor        string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"` // Of the next page; empty: there is none.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Offered bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"` // Whether the caller can opt in: the feature is enabled and the caller is an adult.
+	// Whether encounters are currently active for the caller.
+	On            bool         `protobuf:"varint,2,opt,name=on,proto3" json:"on,omitempty"`
+	People        []*MetPerson `protobuf:"bytes,3,rep,name=people,proto3" json:"people,omitempty"` // In no particular order.
+	Cursor        string       `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -224,9 +225,9 @@ func (x *ListEncountersResponse) GetCursor() string {
 type MetPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`   // In which they have met. Where that was, only the caller's phone can remember.
-	Waved         bool                   `protobuf:"varint,3,opt,name=waved,proto3" json:"waved,omitempty"` // The caller has.
-	Both          bool                   `protobuf:"varint,4,opt,name=both,proto3" json:"both,omitempty"`   // The other person has, too.
+	Part          uint32                 `protobuf:"varint,2,opt,name=part,proto3" json:"part,omitempty"`   // The six-hour period of the encounter, as Unix seconds / 21,600.
+	Waved         bool                   `protobuf:"varint,3,opt,name=waved,proto3" json:"waved,omitempty"` // Whether the caller has waved.
+	Both          bool                   `protobuf:"varint,4,opt,name=both,proto3" json:"both,omitempty"`   // Whether both users have waved.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -960,7 +961,7 @@ func (x *MayMeetRequest) GetOtherId() string {
 type MayMeetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	Knows         bool                   `protobuf:"varint,2,opt,name=knows,proto3" json:"knows,omitempty"` // They have learned of it, and not forgotten it.
+	Knows         bool                   `protobuf:"varint,2,opt,name=knows,proto3" json:"knows,omitempty"` // Whether the encounter is currently in the user's list.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1275,7 +1276,7 @@ func (*RemoveEncounterResponse) Descriptor() ([]byte, []int) {
 
 type ReceiveWaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	WithdrawnBy   uint64                 `protobuf:"varint,1,opt,name=withdrawn_by,json=withdrawnBy,proto3" json:"withdrawn_by,omitempty"` // In place of a wave: the user with this number has lost the encounter in which they waved.
+	WithdrawnBy   uint64                 `protobuf:"varint,1,opt,name=withdrawn_by,json=withdrawnBy,proto3" json:"withdrawn_by,omitempty"` // If set, cancels the wave of the user with this number, whose encounter was removed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1425,8 +1426,9 @@ func (*DeleteMeetingsPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{30}
 }
 
-// EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
-// would show which two people have met. So ask again after each connection.
+// EncountersChanged is sent to the user's devices when the result of Encounters.List changes. It is not
+// stored, because matching timestamps in two logs would reveal who met. Call List again after every
+// reconnect.
 type EncountersChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1463,12 +1465,12 @@ func (*EncountersChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_encounters_encounters_proto_rawDescGZIP(), []int{31}
 }
 
-// ReportedWords is what the user's phones have said of one part of a day.
+// ReportedWords stores the tokens that the user's phones reported for one six-hour period.
 type ReportedWords struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // The end of the part, in Unix milliseconds.
+	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // The end of the period, in Unix milliseconds.
 	Words         [][]byte               `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"`
-	Retracted     uint32                 `protobuf:"varint,3,opt,name=retracted,proto3" json:"retracted,omitempty"` // So many were taken back. They still count, or a withdrawal would reset the limit.
+	Retracted     uint32                 `protobuf:"varint,3,opt,name=retracted,proto3" json:"retracted,omitempty"` // The number of retracted tokens, kept so that withdrawing consent cannot reset the limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1524,7 +1526,7 @@ func (x *ReportedWords) GetRetracted() uint32 {
 	return 0
 }
 
-// A WaitingWord waits at its meeting point for the same word from another phone.
+// A WaitingWord is a token on a rendezvous entity that no second phone has reported yet.
 type WaitingWord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1569,13 +1571,13 @@ func (x *WaitingWord) GetUserId() string {
 	return ""
 }
 
-// A Meeting says that the user and somebody have met in a part of a day. It is in no export, because
-// they may not know it.
+// A Meeting records that two users reported the same token in one six-hour period. It is excluded from
+// data exports, because the user may not have been told about it.
 type Meeting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`                             // The beginning of the part, in Unix milliseconds.
-	Told          bool                   `protobuf:"varint,2,opt,name=told,proto3" json:"told,omitempty"`                         // They were told of this one, or will be.
-	RevealAt      int64                  `protobuf:"varint,3,opt,name=reveal_at,json=revealAt,proto3" json:"reveal_at,omitempty"` // When, in Unix milliseconds; 0: it has happened.
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`                             // The start of the period, in Unix milliseconds.
+	Told          bool                   `protobuf:"varint,2,opt,name=told,proto3" json:"told,omitempty"`                         // Whether this meeting was or will be revealed to the users.
+	RevealAt      int64                  `protobuf:"varint,3,opt,name=reveal_at,json=revealAt,proto3" json:"reveal_at,omitempty"` // When to reveal the meeting, in Unix milliseconds. Zero if no reveal is pending.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1631,10 +1633,11 @@ func (x *Meeting) GetRevealAt() int64 {
 	return 0
 }
 
-// A MeetingLink names somebody with whom the user has meetings, whichever of them keeps these. The eraser follows it.
+// A MeetingLink points to another user that this user has met, regardless of which entity stores the
+// Meeting rows. Account erasure follows these links.
 type MeetingLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // The end of the latest part, in Unix milliseconds, so that this row is the last one to go.
+	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // The end of the latest period, in Unix milliseconds, so that the link outlives its meetings.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1676,11 +1679,11 @@ func (x *MeetingLink) GetAt() int64 {
 	return 0
 }
 
-// An Encounter is somebody whom the user has met.
+// An Encounter is an entry in the list of users that this user has crossed paths with.
 type Encounter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The beginning of the part, in Unix milliseconds.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The start of the period, in Unix milliseconds.
 	Waved         bool                   `protobuf:"varint,3,opt,name=waved,proto3" json:"waved,omitempty"`
 	WavedAtMe     bool                   `protobuf:"varint,4,opt,name=waved_at_me,json=wavedAtMe,proto3" json:"waved_at_me,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1818,26 +1821,26 @@ const file_actors_feature_encounters_encounters_proto_rawDesc = "" +
 	"\x13ReceiveWaveResponse\"\x1b\n" +
 	"\x19DeleteMeetingsPageRequest\"\x1c\n" +
 	"\x1aDeleteMeetingsPageResponse\" \n" +
-	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x03\x18\x01\"\xea\x01\n" +
+	"\x11EncountersChanged:\v\x92\xb5\x18\a\b\xb0\x04\x10\x03\x18\x01\"\xec\x01\n" +
 	"\rReportedWords\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x1a\n" +
 	"\x05words\x18\x02 \x03(\fB\x04\xb0\xb5\x18\x01R\x05words\x12\x1c\n" +
-	"\tretracted\x18\x03 \x01(\rR\tretracted:\x88\x01\x9a\xb5\x18\x83\x01\b\xc8\x02\x1aEto count the meetings that their phone reports, and to take them back*\n" +
-	"encounters0\x01@\x01J\x01\aR\x04partX\x01b\x15encounter_report_timer\x05until\"\xa6\x01\n" +
+	"\tretracted\x18\x03 \x01(\rR\tretracted:\x8a\x01\x9a\xb5\x18\x85\x01\b\xc8\x02\x1aGto count the crossed paths your phone reports and let you withdraw them*\n" +
+	"encounters0\x01@\x01J\x01\aR\x04partX\x01b\x15encounter_report_timer\x05until\"\xaf\x01\n" +
 	"\vWaitingWord\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:~\x9a\xb5\x18z\b\xc9\x02\x1a?to find out whether another phone has reported the same meeting0\x01@\x01J\x02\x05\n" +
-	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xc6\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\x86\x01\x9a\xb5\x18\x81\x01\b\xc9\x02\x1aFto check whether another phone also reported crossing paths with yours0\x01@\x01J\x02\x05\n" +
+	"R\x04hourR\x04wordX\x03b\x15encounter_report_timej\auser_id\"\xcb\x01\n" +
 	"\aMeeting\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04told\x18\x02 \x01(\bR\x04told\x12\x1b\n" +
-	"\treveal_at\x18\x03 \x01(\x03R\brevealAt:z\x9a\xb5\x18v\b\xca\x02\x1aHto tell two people that they have met, unless they live or work together0\x01@\x01J\x02\x03\aR\x04userR\x04partX\x01b\rencounter_ttlr\x02at\"q\n" +
+	"\treveal_at\x18\x03 \x01(\x03R\brevealAt:\x7f\x9a\xb5\x18{\b\xca\x02\x1aMto tell two people that they crossed paths, unless they live or work together0\x01@\x01J\x02\x03\aR\x04userR\x04partX\x01b\rencounter_ttlr\x02at\"k\n" +
 	"\vMeetingLink\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:R\x9a\xb5\x18N\b\xcb\x02\x1a-to delete their meetings when they ask for it0\x01@\x01J\x01\tX\x01b\rencounter_ttlr\x02at\"\xc2\x01\n" +
+	"\x02at\x18\x01 \x01(\x03R\x02at:L\x9a\xb5\x18H\b\xcb\x02\x1a'to delete your crossed paths on request0\x01@\x01J\x01\tX\x01b\rencounter_ttlr\x02at\"\xc5\x01\n" +
 	"\tEncounter\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05waved\x18\x03 \x01(\bR\x05waved\x12$\n" +
-	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:P\x9a\xb5\x18L\b\xcc\x02\x1a\x1fto show them whom they have met*\n" +
+	"\vwaved_at_me\x18\x04 \x01(\bB\x04\xb0\xb5\x18\x01R\twavedAtMe:S\x9a\xb5\x18O\b\xcc\x02\x1a\"to show who you crossed paths with*\n" +
 	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at2\xfa\t\n" +
 	"\n" +
 	"Encounters\x12V\n" +

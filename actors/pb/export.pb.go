@@ -729,15 +729,15 @@ const file_actors_feature_accounts_export_proto_rawDesc = "" +
 	"\rExportStopped\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc1\x03\x10\x02\x18\x01\"<\n" +
 	"\x10ExportDownloaded\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc2\x03\x10\x02\x18\x01\"\xf2\x01\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xc2\x03\x10\x02\x18\x01\"\xfb\x01\n" +
 	"\x0fRequestedExport\x12\x19\n" +
 	"\basked_at\x18\x01 \x01(\x03R\aaskedAt\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1b\n" +
 	"\tdevice_id\x18\x04 \x01(\tR\bdeviceId\x12\x18\n" +
-	"\astopped\x18\x05 \x01(\bR\astopped:c\x9a\xb5\x18_\b\x88\x02\x1aDto give a copy of all data only to the user, and to let them stop it*\aaccount0\x01@\x01X\x01r\x05until\"\x86\x01\n" +
+	"\astopped\x18\x05 \x01(\bR\astopped:l\x9a\xb5\x18h\b\x88\x02\x1aMto make sure only you can download your data export, and to let you cancel it*\aaccount0\x01@\x01X\x01r\x05until\"\x81\x01\n" +
 	"\x0eOperatorExport\x12\x0e\n" +
-	"\x02at\x18\x01 \x01(\x03R\x02at:d\x9a\xb5\x18`\b\x89\x02\x1a7to tell them that the operator has a copy of their data*\aaccount0\x01@\x01X\x01b\x0frecovery_windowr\x02atB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x02at\x18\x01 \x01(\x03R\x02at:_\x9a\xb5\x18[\b\x89\x02\x1a2to notify you that the operator exported your data*\aaccount0\x01@\x01X\x01b\x0frecovery_windowr\x02atB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_accounts_export_proto_rawDescOnce sync.Once

@@ -78,8 +78,8 @@ type OwnFile_State int32
 const (
 	OwnFile_UPLOADING OwnFile_State = 0
 	OwnFile_READY     OwnFile_State = 1
-	OwnFile_HELD      OwnFile_State = 2 // The scanner has not answered yet.
-	OwnFile_REFUSED   OwnFile_State = 3 // By the scanner. Its bytes are gone.
+	OwnFile_HELD      OwnFile_State = 2 // The file is waiting to be scanned.
+	OwnFile_REFUSED   OwnFile_State = 3 // The scanner rejected the file, and its content was deleted.
 )
 
 // Enum value maps for OwnFile_State.
@@ -128,12 +128,14 @@ func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
 type BeginFileRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Bytes     uint64                 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Name      string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Only its last part is kept. Others see it only if the file is sent as a document.
-	// The media type that the file should have. One that claims to be an image, a sound or a video, and is
-	// none, is refused at its end.
+	// The total size of the file. Must be greater than zero.
+	Bytes uint64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Name  string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // The file name; any directory is removed. Recipients see it only if the file is sent as a document.
+	// The expected media type. If it is an image, audio or video type and the content is not, the upload is
+	// rejected on completion.
 	Mime string `protobuf:"bytes,4,opt,name=mime,proto3" json:"mime,omitempty"`
-	// Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document.
+	// If true, stores the file unchanged, including metadata such as a photo's location. Such a file can be
+	// sent only as a document.
 	Original      bool `protobuf:"varint,5,opt,name=original,proto3" json:"original,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -207,7 +209,7 @@ func (x *BeginFileRequest) GetOriginal() bool {
 type BeginFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds. By then it has to be complete and sent.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // The deadline for completing the upload and using the file, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -309,12 +311,13 @@ func (x *ListFilesRequest) GetLimit() uint32 {
 }
 
 type ListFilesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Files         []*FileItem            `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // For the next page; empty: there is none.
-	UsedBytes     uint64                 `protobuf:"varint,3,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
-	QuotaBytes    uint64                 `protobuf:"varint,4,opt,name=quota_bytes,json=quotaBytes,proto3" json:"quota_bytes,omitempty"`
-	MaxFileBytes  uint64                 `protobuf:"varint,5,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Files  []*FileItem            `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty"`
+	Cursor string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	// The storage in use, including thumbnails and unfinished uploads. Each file counts as at least 16 KiB.
+	UsedBytes     uint64 `protobuf:"varint,3,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
+	QuotaBytes    uint64 `protobuf:"varint,4,opt,name=quota_bytes,json=quotaBytes,proto3" json:"quota_bytes,omitempty"`
+	MaxFileBytes  uint64 `protobuf:"varint,5,opt,name=max_file_bytes,json=maxFileBytes,proto3" json:"max_file_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -564,12 +567,15 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{6}
 }
 
-// A FilePlace names a file, and where the caller has seen it: in a message, or as the image of a person.
-// For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
+// A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
+//   - `conversation_id` and `seq` for a message attachment
+//   - `user_id` for a user's avatar
+//   - only `conversation_id` for a tribe's cover or a file in one of its reports
+//   - nothing else for the caller's own file
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Ref            string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // With user_id: a group that both are in, as in People.Get.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // When `user_id` is set, a group that both users belong to, as in People.Get.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -680,7 +686,7 @@ func (x *LinkFileRequest) GetFile() *FilePlace {
 
 type LinkFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"` // On this server, with its query. Add "&size=small" or "&size=medium" for a thumbnail.
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"` // A path and query string on this server. Append "&size=small" or "&size=medium" for a thumbnail.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -725,10 +731,11 @@ func (x *LinkFileResponse) GetPath() string {
 type SharedFilesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // A seq; 0: from the latest on.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Returns messages before this seq. Zero starts at the newest.
+	// The page size. The default is 50.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SharedFilesRequest) Reset() {
@@ -785,7 +792,7 @@ func (x *SharedFilesRequest) GetLimit() uint32 {
 type SharedFilesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Events        []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
-	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // For the next page, also if this one is empty; 0: there is none.
+	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Pass this to get the next page, even if this page is empty. Zero on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -896,7 +903,7 @@ func (x *OpenOnceRequest) GetSeq() uint64 {
 
 type OpenOnceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long this device can fetch the image.
+	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long the calling device can download the image.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1081,7 +1088,7 @@ func (x *UploadRequest) GetRef() string {
 type UploadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	File          *OwnFile               `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
-	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"` // Where its bytes go.
+	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"` // The name of the object that will store the upload.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1134,7 +1141,8 @@ type FileProgressRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Ref      string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Received uint64                 `protobuf:"varint,2,opt,name=received,proto3" json:"received,omitempty"`
-	// The SHA-256 of the object that the caller is about to store. All who store one for this upload must have the same.
+	// The SHA-256 of the object that is about to be stored. Every attempt to complete this upload must
+	// report the same hash.
 	Hash          []byte `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1370,7 +1378,7 @@ func (x *UnscannedRequest) GetSeq() uint64 {
 type UnscannedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	File          *FileItem              `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"` // Absent: nothing waits.
+	File          *FileItem              `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"` // Unset if no scan is needed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1423,7 +1431,7 @@ type RecordScanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Refused       bool                   `protobuf:"varint,2,opt,name=refused,proto3" json:"refused,omitempty"`
-	Undecided     bool                   `protobuf:"varint,3,opt,name=undecided,proto3" json:"undecided,omitempty"` // It has not given one.
+	Undecided     bool                   `protobuf:"varint,3,opt,name=undecided,proto3" json:"undecided,omitempty"` // The scanner returned no verdict.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2067,7 +2075,7 @@ type LocateFileResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
 	Metadata      *FileMetadata          `protobuf:"bytes,2,opt,name=metadata,proto3" json:"metadata,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Empty: the caller may not know it.
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Empty if the caller may not see the file name.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2238,7 +2246,7 @@ func (x *CheckAttachmentRequest) GetRef() string {
 type CheckAttachmentResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Published     bool                   `protobuf:"varint,2,opt,name=published,proto3" json:"published,omitempty"` // The message is in a channel or a page.
+	Published     bool                   `protobuf:"varint,2,opt,name=published,proto3" json:"published,omitempty"` // Whether the message is outside a direct conversation or group, such as in a channel.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2291,7 +2299,7 @@ type ReserveFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
-	Cover         string                 `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"` // Instead of refs.
+	Cover         string                 `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"` // The ref of a tribe cover, as an alternative to `refs`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2737,8 +2745,8 @@ func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
 
 type ReleaseBlobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Content       string                 `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"` // Empty: the upload was not complete.
-	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`   // Only then.
+	Content       string                 `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"` // Empty for an unfinished upload.
+	Object        string                 `protobuf:"bytes,2,opt,name=object,proto3" json:"object,omitempty"`   // Set only for an unfinished upload.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3095,8 +3103,8 @@ func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
-// FileQuarantined tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
-// has accepted it. It comes again whenever the scanner is asked again.
+// FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
+// retry of the scan. Other users cannot download the file until the tenant's scanner accepts it.
 type FileQuarantined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -3141,7 +3149,7 @@ func (x *FileQuarantined) GetRef() string {
 	return ""
 }
 
-// ObjectDiscarded says that no file needs these bytes any more. Only the server itself gets it.
+// ObjectDiscarded is emitted when no file refers to an object any longer. It is never sent to clients.
 type ObjectDiscarded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -3186,8 +3194,8 @@ func (x *ObjectDiscarded) GetObject() string {
 	return ""
 }
 
-// FileMetadata are what the server has found out about a file. Its object has the file, then the medium
-// thumbnail, then the small one.
+// FileMetadata holds the properties that the server detected in a file. The file's object contains three
+// parts in order: the file, the medium thumbnail and the small thumbnail.
 type FileMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          FileMetadata_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.FileMetadata_Kind" json:"kind,omitempty"`
@@ -3199,7 +3207,7 @@ type FileMetadata struct {
 	Height        uint32                 `protobuf:"varint,7,opt,name=height,proto3" json:"height,omitempty"`
 	Blur          []byte                 `protobuf:"bytes,8,opt,name=blur,proto3" json:"blur,omitempty"`
 	ThumbnailMime string                 `protobuf:"bytes,9,opt,name=thumbnail_mime,json=thumbnailMime,proto3" json:"thumbnail_mime,omitempty"`
-	Checksums     []uint32               `protobuf:"fixed32,10,rep,packed,name=checksums,proto3" json:"checksums,omitempty"` // CRC-32C of the three parts.
+	Checksums     []uint32               `protobuf:"fixed32,10,rep,packed,name=checksums,proto3" json:"checksums,omitempty"` // The CRC-32C of each of the three parts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3304,25 +3312,25 @@ func (x *FileMetadata) GetChecksums() []uint32 {
 	return nil
 }
 
-// An OwnFile is a file that the user has uploaded. Its key is its id, which rises with the time.
+// An OwnFile is a file that the user has uploaded, keyed by a time-ordered ID.
 type OwnFile struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	State       OwnFile_State          `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.OwnFile_State" json:"state,omitempty"`
 	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	At          int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
-	Length      uint64                 `protobuf:"varint,4,opt,name=length,proto3" json:"length,omitempty"` // As it was uploaded.
+	Length      uint64                 `protobuf:"varint,4,opt,name=length,proto3" json:"length,omitempty"` // The size of the upload in bytes, before processing.
 	Received    uint64                 `protobuf:"varint,5,opt,name=received,proto3" json:"received,omitempty"`
 	ClaimedMime string                 `protobuf:"bytes,6,opt,name=claimed_mime,json=claimedMime,proto3" json:"claimed_mime,omitempty"`
 	Original    bool                   `protobuf:"varint,7,opt,name=original,proto3" json:"original,omitempty"`
 	Metadata    *FileMetadata          `protobuf:"bytes,8,opt,name=metadata,proto3" json:"metadata,omitempty"`
-	Content     string                 `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"` // A keyed hash of its object.
-	Uses        uint32                 `protobuf:"varint,10,opt,name=uses,proto3" json:"uses,omitempty"`     // The messages that carry it, and the profile.
-	Due         int64                  `protobuf:"varint,11,opt,name=due,proto3" json:"due,omitempty"`       // The time of its timer; 0: it has none.
-	// Nothing uses it, and it cannot be sent any more. It is deleted when it is due, unless a message was
-	// on its way.
+	Content     string                 `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"` // A keyed hash of the object's content.
+	Uses        uint32                 `protobuf:"varint,10,opt,name=uses,proto3" json:"uses,omitempty"`     // The number of references from messages and the profile.
+	Due         int64                  `protobuf:"varint,11,opt,name=due,proto3" json:"due,omitempty"`       // When the expiry timer fires, or zero if none is set.
+	// Whether the file is unused and can no longer be sent. It is deleted at `due`, unless a message that
+	// was already in flight adds a reference.
 	Closing       bool   `protobuf:"varint,12,opt,name=closing,proto3" json:"closing,omitempty"`
-	Promised      string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // While it is uploaded: the only content that its object may get.
-	Covers        uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // Those of its uses that are covers of tribes.
+	Promised      string `protobuf:"bytes,13,opt,name=promised,proto3" json:"promised,omitempty"` // During the upload, the content hash that the object must have.
+	Covers        uint32 `protobuf:"varint,14,opt,name=covers,proto3" json:"covers,omitempty"`    // How many of the references in `uses` are tribe covers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3455,11 +3463,11 @@ func (x *OwnFile) GetCovers() uint32 {
 	return 0
 }
 
-// FileSpace counts the files of a user.
+// FileSpace tracks a user's storage usage.
 type FileSpace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Uploads       uint32                 `protobuf:"varint,2,opt,name=uploads,proto3" json:"uploads,omitempty"` // That are not complete.
+	Uploads       uint32                 `protobuf:"varint,2,opt,name=uploads,proto3" json:"uploads,omitempty"` // The number of unfinished uploads.
 	LastId        uint64                 `protobuf:"varint,3,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3520,10 +3528,10 @@ func (x *FileSpace) GetLastId() uint64 {
 type MessageFiles struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Refs  []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
-	// The rest is for an image that opens once.
-	Until         int64  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`       // Then its use ends, in Unix milliseconds; 0: it is another kind of message.
-	Unopened      uint32 `protobuf:"varint,3,opt,name=unopened,proto3" json:"unopened,omitempty"` // The recipients who have not opened it.
-	Closed        bool   `protobuf:"varint,4,opt,name=closed,proto3" json:"closed,omitempty"`     // Its use has ended.
+	// The remaining fields apply only to view-once images.
+	Until         int64  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`       // When the image is released, in Unix milliseconds. Zero for other messages.
+	Unopened      uint32 `protobuf:"varint,3,opt,name=unopened,proto3" json:"unopened,omitempty"` // The number of recipients who have not opened the image.
+	Closed        bool   `protobuf:"varint,4,opt,name=closed,proto3" json:"closed,omitempty"`     // Whether the image has been released.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3586,7 +3594,7 @@ func (x *MessageFiles) GetClosed() bool {
 	return false
 }
 
-// OpenedOnce says that a member has opened an image that opens once.
+// OpenedOnce records that a member has opened a view-once image.
 type OpenedOnce struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
@@ -3639,7 +3647,7 @@ func (x *OpenedOnce) GetDevice() string {
 	return ""
 }
 
-// A FileSender owns files that were sent or forwarded to this conversation.
+// A FileSender row marks a user whose files were sent or forwarded to this conversation.
 type FileSender struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3676,7 +3684,8 @@ func (*FileSender) Descriptor() ([]byte, []int) {
 	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
-// An IndexedBlob names the object that all files with one content share. It says nothing about people.
+// An IndexedBlob maps a content hash to the object shared by all files with that content. It does not
+// identify any user.
 type IndexedBlob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -3737,7 +3746,8 @@ func (x *IndexedBlob) GetFiles() uint32 {
 	return 0
 }
 
-// A DiscardedObject is still to be deleted. That can take longer than its event and a dead letter are kept.
+// A DiscardedObject is an object that is pending deletion. It needs its own row, because a storage outage
+// can outlast both the event and its dead letter.
 type DiscardedObject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -3785,8 +3795,8 @@ func (x *DiscardedObject) GetObject() string {
 // BlobIndexSize is the size of one shard of the blob index.
 type BlobIndexSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // Of its objects.
-	FileBytes     uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // Of its files. The limit is on these, or it would tell that a file is here already.
+	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // The total size after deduplication.
+	FileBytes     uint64                 `protobuf:"varint,2,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // The total size before deduplication. The quota uses it, so as not to reveal duplicates.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4023,7 +4033,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\bDOCUMENT\x10\x00\x12\t\n" +
 	"\x05IMAGE\x10\x01\x12\t\n" +
 	"\x05AUDIO\x10\x02\x12\t\n" +
-	"\x05VIDEO\x10\x03\"\xbd\x04\n" +
+	"\x05VIDEO\x10\x03\"\xb2\x04\n" +
 	"\aOwnFile\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4044,32 +4054,32 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\tUPLOADING\x10\x00\x12\t\n" +
 	"\x05READY\x10\x01\x12\b\n" +
 	"\x04HELD\x10\x02\x12\v\n" +
-	"\aREFUSED\x10\x03:B\x9a\xb5\x18>\b\xa0\x02\x1a%to keep the files that they have sent*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x9a\x01\n" +
+	"\aREFUSED\x10\x03:7\x9a\xb5\x183\b\xa0\x02\x1a\x1ato keep the files you send*\x05files0\x01@\x01J\x01\x06R\x02idX\x01\"\x95\x01\n" +
 	"\tFileSpace\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x18\n" +
 	"\auploads\x18\x02 \x01(\rR\auploads\x12\x1d\n" +
-	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:>\x9a\xb5\x18:\b\xa1\x02\x1a\"to limit the space for their files*\vfiles/space0\x01@\x01X\x01\"\xb7\x01\n" +
+	"\alast_id\x18\x03 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06lastId:9\x9a\xb5\x185\b\xa1\x02\x1a\x1dto enforce your storage limit*\vfiles/space0\x01@\x01X\x01\"\xac\x01\n" +
 	"\fMessageFiles\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
 	"\bunopened\x18\x03 \x01(\rR\bunopened\x12\x16\n" +
-	"\x06closed\x18\x04 \x01(\bR\x06closed:I\x9a\xb5\x18E\b\xa2\x02\x1a7to delete files with the last message that carries them0\x03@\x01J\x01\x01X\x02\"\x87\x01\n" +
+	"\x06closed\x18\x04 \x01(\bR\x06closed:>\x9a\xb5\x18:\b\xa2\x02\x1a,to delete a file once no message contains it0\x03@\x01J\x01\x01X\x02\"\x94\x01\n" +
 	"\n" +
 	"OpenedOnce\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:Q\x9a\xb5\x18M\b\xa3\x02\x1a#to let them open an image only once*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"Z\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:^\x9a\xb5\x18Z\b\xa3\x02\x1a0to stop view-once photos from being opened again*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"c\n" +
 	"\n" +
-	"FileSender:L\x9a\xb5\x18H\b\xa4\x02\x1a:to find the messages with their files when they are erased0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
+	"FileSender:U\x9a\xb5\x18Q\b\xa4\x02\x1aCto find messages containing your files when your account is deleted0\x01@\x01J\x01\x03X\x01\"\x8c\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
-	"\x05files\x18\x03 \x01(\rR\x05files:4\x9a\xb5\x180\b\xa5\x02\x1a\x19to store equal files once0\x03@\x01J\x01\bR\acontentX\x01\"\x8a\x01\n" +
+	"\x05files\x18\x03 \x01(\rR\x05files:9\x9a\xb5\x185\b\xa5\x02\x1a\x1eto deduplicate identical files0\x03@\x01J\x01\bR\acontentX\x01\"y\n" +
 	"\x0fDiscardedObject\x12\x16\n" +
-	"\x06object\x18\x01 \x01(\tR\x06object:_\x9a\xb5\x18[\b\x94\x04\x1aHto delete the bytes of a file, however long the disk or the bucket fails0\x03@\x01J\x01\x06R\x03seqX\x01\"\x81\x01\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object:N\x9a\xb5\x18J\b\x94\x04\x1a7to retry deleting a file from storage until it succeeds0\x03@\x01J\x01\x06R\x03seqX\x01\"z\n" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:;\x9a\xb5\x187\b\xa6\x02\x1a,to limit the space for the files of a tenant0\x03@\x01X\x012\xf6\x13\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xf6\x13\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +

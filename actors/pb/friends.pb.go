@@ -26,7 +26,7 @@ type DecideFriendRequest_Decision int32
 const (
 	DecideFriendRequest_DECISION_UNSPECIFIED DecideFriendRequest_Decision = 0
 	DecideFriendRequest_ASK                  DecideFriendRequest_Decision = 1
-	DecideFriendRequest_JOIN                 DecideFriendRequest_Decision = 2 // The other person's rules need no confirmation.
+	DecideFriendRequest_JOIN                 DecideFriendRequest_Decision = 2 // A request that the recipient's rules accept automatically.
 	DecideFriendRequest_ACCEPT               DecideFriendRequest_Decision = 3
 	DecideFriendRequest_DECLINE              DecideFriendRequest_Decision = 4
 	DecideFriendRequest_WITHDRAW             DecideFriendRequest_Decision = 5
@@ -93,8 +93,8 @@ type FriendChanged_State int32
 const (
 	FriendChanged_STATE_UNSPECIFIED FriendChanged_State = 0
 	FriendChanged_NO_FRIEND         FriendChanged_State = 1
-	FriendChanged_ASKED             FriendChanged_State = 2 // The user has sent them a request.
-	FriendChanged_ASKS_YOU          FriendChanged_State = 3 // They have sent the user a request: Requests returns it.
+	FriendChanged_ASKED             FriendChanged_State = 2 // A request to the other user is pending.
+	FriendChanged_ASKS_YOU          FriendChanged_State = 3 // A request from the other user is pending. Friends.Requests returns it.
 	FriendChanged_FRIEND            FriendChanged_State = 4
 )
 
@@ -146,12 +146,12 @@ func (FriendChanged_State) EnumDescriptor() ([]byte, []int) {
 type FriendRules_Rule int32
 
 const (
-	FriendRules_RULE_UNSPECIFIED FriendRules_Rule = 0 // CONFIRM, the default.
-	FriendRules_AT_ONCE          FriendRules_Rule = 1 // Everybody who asks.
-	FriendRules_CONFIRM          FriendRules_Rule = 2 // Everybody whom the user accepts.
-	FriendRules_ANSWER           FriendRules_Rule = 3 // Everybody who answers all questions right.
-	FriendRules_REVIEW           FriendRules_Rule = 4 // Everybody whom the user accepts after reading their answers.
-	FriendRules_NEVER            FriendRules_Rule = 5 // Nobody new.
+	FriendRules_RULE_UNSPECIFIED FriendRules_Rule = 0 // Defaults to CONFIRM.
+	FriendRules_AT_ONCE          FriendRules_Rule = 1 // Requests are accepted automatically.
+	FriendRules_CONFIRM          FriendRules_Rule = 2 // The user approves each request.
+	FriendRules_ANSWER           FriendRules_Rule = 3 // Requests are accepted automatically if all answers are correct.
+	FriendRules_REVIEW           FriendRules_Rule = 4 // The user approves each request after reading the sender's answers.
+	FriendRules_NEVER            FriendRules_Rule = 5 // All requests are rejected.
 )
 
 // Enum value maps for FriendRules_Rule.
@@ -299,11 +299,11 @@ func (x *FriendRulesResponse) GetQuestions() []string {
 
 type SetFriendRulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Use a random id: the server stores a short hash of the request for a day, with which answers
-	// could be guessed by somebody who knows the id and has the server's disk.
+	// Use a random ID. The server stores a short hash of the request for a day, and an attacker who has the
+	// server's disk and can predict the ID could use that hash to guess the answers.
 	RequestId     string            `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Rule          FriendRules_Rule  `protobuf:"varint,2,opt,name=rule,proto3,enum=kith.v1.FriendRules_Rule" json:"rule,omitempty"`
-	Questions     []*FriendQuestion `protobuf:"bytes,3,rep,name=questions,proto3" json:"questions,omitempty"` // From 1 to 3 for ANSWER and REVIEW, else none.
+	Questions     []*FriendQuestion `protobuf:"bytes,3,rep,name=questions,proto3" json:"questions,omitempty"` // One to three questions for ANSWER and REVIEW. Empty for other rules.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,8 +362,8 @@ func (x *SetFriendRulesRequest) GetQuestions() []*FriendQuestion {
 type FriendQuestion struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Question string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"` // At most 100 characters.
-	// Only for ANSWER: the right answer, at most 100 characters. It is compared without regard to
-	// case and spaces, and no method returns it.
+	// The correct answer, at most 100 characters. Set it only for the ANSWER rule. Comparison ignores case
+	// and spaces, and the answer is never returned.
 	Answer        string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -453,8 +453,8 @@ type SendFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`       // Who is asking, and why; at most 100 characters.
-	Answers       []string               `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"` // One for each question of the person.
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`       // An optional note to the recipient, at most 100 characters.
+	Answers       []string               `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"` // One answer for each question that Rules returns, in order.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -519,8 +519,8 @@ func (x *SendFriendRequest) GetAnswers() []string {
 
 type SendFriendResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
-	// refuses further ones (too_large).
+	// True if an answer was wrong, so no request was sent. After three wrong attempts in 24 hours, further
+	// attempts fail with `too_many_wrong_friend_answers`.
 	Wrong         bool `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -920,7 +920,7 @@ type TagFriendRequest struct {
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Starred       bool                   `protobuf:"varint,3,opt,name=starred,proto3" json:"starred,omitempty"`
-	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"` // At most 10, each of at most 32 characters: "family".
+	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"` // Up to 10 tags, such as "family", of at most 32 characters each.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1021,8 +1021,8 @@ func (*TagFriendResponse) Descriptor() ([]byte, []int) {
 
 type ListFriendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1073,8 +1073,8 @@ func (x *ListFriendsRequest) GetLimit() uint32 {
 
 type ListFriendsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Friends       []*Friend              `protobuf:"bytes,1,rep,name=friends,proto3" json:"friends,omitempty"` // In the order of their user numbers.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // Empty: this is the last page.
+	Friends       []*Friend              `protobuf:"bytes,1,rep,name=friends,proto3" json:"friends,omitempty"` // Sorted by user number.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1125,8 +1125,8 @@ func (x *ListFriendsResponse) GetCursor() string {
 
 type ListFriendRequestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1177,8 +1177,8 @@ func (x *ListFriendRequestsRequest) GetLimit() uint32 {
 
 type ListFriendRequestsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Requests      []*PendingFriend       `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"` // In the order of their user numbers.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // Empty: this is the last page.
+	Requests      []*PendingFriend       `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"` // Sorted by user number.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,7 +1231,7 @@ type ApplyFriendRulesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Answers       []string               `protobuf:"bytes,2,rep,name=answers,proto3" json:"answers,omitempty"`
-	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"` // The caller is one.
+	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"` // True if the caller is a minor.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1289,11 +1289,11 @@ func (x *ApplyFriendRulesRequest) GetMinor() bool {
 
 type ApplyFriendRulesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`                                // An answer is wrong.
-	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"`                                // They become friends at once.
-	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"`                                // The person reads the answers.
-	WithoutText   bool                   `protobuf:"varint,4,opt,name=without_text,json=withoutText,proto3" json:"without_text,omitempty"` // The caller may not write to the person, so the request arrives without its text.
-	Unheard       bool                   `protobuf:"varint,5,opt,name=unheard,proto3" json:"unheard,omitempty"`                            // It does not arrive at all: the caller is an adult, and a stranger to a minor.
+	Wrong         bool                   `protobuf:"varint,1,opt,name=wrong,proto3" json:"wrong,omitempty"`                                // True if any answer is wrong.
+	Joins         bool                   `protobuf:"varint,2,opt,name=joins,proto3" json:"joins,omitempty"`                                // True if the request is accepted automatically.
+	Reads         bool                   `protobuf:"varint,3,opt,name=reads,proto3" json:"reads,omitempty"`                                // True if the recipient reviews the answers.
+	WithoutText   bool                   `protobuf:"varint,4,opt,name=without_text,json=withoutText,proto3" json:"without_text,omitempty"` // True if the request's text is dropped, because the caller may not message the recipient.
+	Unheard       bool                   `protobuf:"varint,5,opt,name=unheard,proto3" json:"unheard,omitempty"`                            // True if the request is silently dropped, because it is from an adult stranger to a minor.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,10 +1365,10 @@ func (x *ApplyFriendRulesResponse) GetUnheard() bool {
 
 type DecideFriendRequest struct {
 	state         protoimpl.MessageState       `protogen:"open.v1"`
-	By            string                       `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`       // User id.
-	About         string                       `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"` // User id.
+	By            string                       `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`       // The ID of the acting user.
+	About         string                       `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"` // The ID of the other user.
 	Decision      DecideFriendRequest_Decision `protobuf:"varint,3,opt,name=decision,proto3,enum=kith.v1.DecideFriendRequest_Decision" json:"decision,omitempty"`
-	Request       *PendingFriend               `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // Only for ASK and JOIN, as the other person gets it.
+	Request       *PendingFriend               `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // For ASK and JOIN, the request as the recipient will see it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1469,11 +1469,11 @@ func (*DecideFriendResponse) Descriptor() ([]byte, []int) {
 
 type SyncFriendStateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The user who is told.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The user to update.
 	OtherId       string                 `protobuf:"bytes,2,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
 	State         FriendChanged_State    `protobuf:"varint,3,opt,name=state,proto3,enum=kith.v1.FriendChanged_State" json:"state,omitempty"`
 	Request       *PendingFriend         `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // Only for ASKS_YOU.
-	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`  // The other person was erased, so a request to them ends, too.
+	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`  // True if the other user was erased, which also deletes any request sent to them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1581,7 +1581,7 @@ func (*SyncFriendStateResponse) Descriptor() ([]byte, []int) {
 
 type ReviewFriendsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"` // The requests are done.
+	Friends       bool                   `protobuf:"varint,2,opt,name=friends,proto3" json:"friends,omitempty"` // False while reviewing requests; true while reviewing friends.
 	Cursor        string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1669,7 +1669,7 @@ func (*ReviewFriendsResponse) Descriptor() ([]byte, []int) {
 
 type ExpireFriendRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number; 0: earlier attempts.
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // The other user's number, or zero to expire FriendAttempts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1747,7 +1747,8 @@ func (*ExpireFriendResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{30}
 }
 
-// FriendChanged tells the user's devices what somebody is to them now.
+// FriendChanged is sent to a user's devices when their friendship with another user, or a request between
+// the two, changes.
 type FriendChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1800,7 +1801,8 @@ func (x *FriendChanged) GetState() FriendChanged_State {
 	return FriendChanged_STATE_UNSPECIFIED
 }
 
-// FriendRulesChanged tells the user's devices to get their rules again.
+// FriendRulesChanged is sent to a user's devices when their friend request rules change. Refetch them with
+// Friends.Rules.
 type FriendRulesChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1837,7 +1839,8 @@ func (*FriendRulesChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_friends_friends_proto_rawDescGZIP(), []int{32}
 }
 
-// FriendTagged tells the user's devices that a friend has another star or other tags: List returns them.
+// FriendTagged is sent to a user's devices when they change a friend's star or tags. Refetch them with
+// Friends.List.
 type FriendTagged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1882,12 +1885,12 @@ func (x *FriendTagged) GetUserId() string {
 	return ""
 }
 
-// FriendRules say how others can become friends of the user.
+// FriendRules defines how a user handles friend requests.
 type FriendRules struct {
 	state         protoimpl.MessageState  `protogen:"open.v1"`
 	Rule          FriendRules_Rule        `protobuf:"varint,1,opt,name=rule,proto3,enum=kith.v1.FriendRules_Rule" json:"rule,omitempty"`
 	Questions     []*FriendRules_Question `protobuf:"bytes,2,rep,name=questions,proto3" json:"questions,omitempty"`
-	At            int64                   `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // When they were chosen, in Unix milliseconds.
+	At            int64                   `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // When the rules were set, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1943,15 +1946,15 @@ func (x *FriendRules) GetAt() int64 {
 	return 0
 }
 
-// A PendingFriend is somebody who has asked the user, or whom the user has asked.
+// A PendingFriend is a friend request that the user has sent or received.
 type PendingFriend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Sent          bool                   `protobuf:"varint,2,opt,name=sent,proto3" json:"sent,omitempty"`   // By the user; false: they have received it.
+	Sent          bool                   `protobuf:"varint,2,opt,name=sent,proto3" json:"sent,omitempty"`   // True if the user sent the request; false if they received it.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the request ends, in Unix milliseconds.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the request expires, in Unix milliseconds.
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
-	Answers       []string               `protobuf:"bytes,6,rep,name=answers,proto3" json:"answers,omitempty"` // To the user's questions.
+	Answers       []string               `protobuf:"bytes,6,rep,name=answers,proto3" json:"answers,omitempty"` // The sender's answers to the user's questions.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2028,7 +2031,7 @@ func (x *PendingFriend) GetAnswers() []string {
 	return nil
 }
 
-// FriendAttempts are the requests that the user has made in the last 24 hours.
+// FriendAttempts records the user's friend requests of the last 24 hours, for rate limiting.
 type FriendAttempts struct {
 	state         protoimpl.MessageState    `protogen:"open.v1"`
 	Attempts      []*FriendAttempts_Attempt `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
@@ -2073,15 +2076,15 @@ func (x *FriendAttempts) GetAttempts() []*FriendAttempts_Attempt {
 	return nil
 }
 
-// A FriendSide is what one of two people has decided about the other. It belongs to the pair,
-// whether or not they have a direct conversation.
+// A FriendSide is one user's side of a friendship. It is stored on the pair's entity, even if the two have
+// no direct conversation.
 type FriendSide struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	FriendSince   int64                  `protobuf:"varint,2,opt,name=friend_since,json=friendSince,proto3" json:"friend_since,omitempty"` // Unix milliseconds; 0: they are not friends. Both sides have the same.
-	AskedUntil    int64                  `protobuf:"varint,3,opt,name=asked_until,json=askedUntil,proto3" json:"asked_until,omitempty"`    // Their request to the other ends then, in Unix milliseconds; 0: there is none.
-	QuietUntil    int64                  `protobuf:"varint,4,opt,name=quiet_until,json=quietUntil,proto3" json:"quiet_until,omitempty"`    // The other has declined: until then, new requests are not delivered.
-	Blocks        bool                   `protobuf:"varint,5,opt,name=blocks,proto3" json:"blocks,omitempty"`                              // They have blocked the other.
+	FriendSince   int64                  `protobuf:"varint,2,opt,name=friend_since,json=friendSince,proto3" json:"friend_since,omitempty"` // Unix milliseconds, or zero if they are not friends. Equal on both sides.
+	AskedUntil    int64                  `protobuf:"varint,3,opt,name=asked_until,json=askedUntil,proto3" json:"asked_until,omitempty"`    // When this user's request expires, in Unix milliseconds. Zero if there is none.
+	QuietUntil    int64                  `protobuf:"varint,4,opt,name=quiet_until,json=quietUntil,proto3" json:"quiet_until,omitempty"`    // After a decline, this user's new requests are not delivered until this time.
+	Blocks        bool                   `protobuf:"varint,5,opt,name=blocks,proto3" json:"blocks,omitempty"`                              // True if this user has blocked the other.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2383,7 +2386,7 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06FRIEND\x10\x04:\v\x92\xb5\x18\a\b\x80\x02\x10\x02\x18\x01\"!\n" +
 	"\x12FriendRulesChanged:\v\x92\xb5\x18\a\b\x81\x02\x10\x02\x18\x01\"4\n" +
 	"\fFriendTagged\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x82\x02\x10\x02\x18\x01\"\xf2\x02\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x82\x02\x10\x02\x18\x01\"\xee\x02\n" +
 	"\vFriendRules\x12-\n" +
 	"\x04rule\x18\x01 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x12;\n" +
 	"\tquestions\x18\x02 \x03(\v2\x1d.kith.v1.FriendRules.QuestionR\tquestions\x12\x0e\n" +
@@ -2399,20 +2402,20 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06ANSWER\x10\x03\x12\n" +
 	"\n" +
 	"\x06REVIEW\x10\x04\x12\t\n" +
-	"\x05NEVER\x10\x05:N\x9a\xb5\x18J\b\xa8\x01\x1a*to decide who becomes a friend of the user*\x13people/friend_rules0\x01@\x01X\x01\"\xfb\x01\n" +
+	"\x05NEVER\x10\x05:J\x9a\xb5\x18F\b\xa8\x01\x1a&to control who can add you as a friend*\x13people/friend_rules0\x01@\x01X\x01\"\xfe\x01\n" +
 	"\rPendingFriend\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04sent\x18\x02 \x01(\bR\x04sent\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x18\n" +
-	"\aanswers\x18\x06 \x03(\tR\aanswers:i\x9a\xb5\x18e\b\xa9\x01\x1a?to let the user answer friend requests, and take back their own*\x16people/friend_requests0\x01@\x01J\x01\x03X\x01\"\xf4\x01\n" +
+	"\aanswers\x18\x06 \x03(\tR\aanswers:l\x9a\xb5\x18h\b\xa9\x01\x1aBto let you respond to friend requests and cancel the ones you sent*\x16people/friend_requests0\x01@\x01J\x01\x03X\x01\"\xf3\x01\n" +
 	"\x0eFriendAttempts\x12;\n" +
 	"\battempts\x18\x01 \x03(\v2\x1f.kith.v1.FriendAttempts.AttemptR\battempts\x1aC\n" +
 	"\aAttempt\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05wrong\x18\x03 \x01(\bR\x05wrong:`\x9a\xb5\x18\\\b\xaa\x01\x1aQto limit how many people the user can ask, and how often they can guess an answer0\x01@\x01X\x01\"\xe6\x01\n" +
+	"\x05wrong\x18\x03 \x01(\bR\x05wrong:_\x9a\xb5\x18[\b\xaa\x01\x1aPto limit your friend requests and your attempts to answer verification questions0\x01@\x01X\x01\"\xe4\x01\n" +
 	"\n" +
 	"FriendSide\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
@@ -2421,7 +2424,7 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"askedUntil\x12\x1f\n" +
 	"\vquiet_until\x18\x04 \x01(\x03R\n" +
 	"quietUntil\x12\x16\n" +
-	"\x06blocks\x18\x05 \x01(\bR\x06blocks:B\x9a\xb5\x18>\b\xab\x01\x1a0to make two people friends once both have agreed0\x01@\x01J\x01\x03X\x012\xa6\n" +
+	"\x06blocks\x18\x05 \x01(\bR\x06blocks:@\x9a\xb5\x18<\b\xab\x01\x1a.to confirm a friendship once both people agree0\x01@\x01J\x01\x03X\x012\xa6\n" +
 	"\n" +
 	"\aFriends\x12X\n" +
 	"\x05Rules\x12\x1b.kith.v1.FriendRulesRequest\x1a\x1c.kith.v1.FriendRulesResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\auser_id@\x01\x90\x02\x01\x12W\n" +

@@ -21,16 +21,18 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// CreateGroupRequest must have a request_id: the id of the group is computed from it.
+// CreateGroupRequest requires a `request_id`, from which the group's ID is derived.
 type CreateGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Announcement  string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	UserIds       []string               `protobuf:"bytes,4,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // People to invite. The rules are those of Invite.
-	Permissions   *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	HistoryHidden bool                   `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
-	JoinRule      JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is INVITED.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	RequestId    string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name         string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Announcement string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	UserIds      []string               `protobuf:"bytes,4,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // Users to add or invite. See Invite.
+	// By default, all members can send and invite, and only admins can pin and change the group's info.
+	Permissions *Permissions `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	// Hides earlier messages from new members.
+	HistoryHidden bool     `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
+	JoinRule      JoinRule `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is INVITED.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -117,7 +119,7 @@ func (x *CreateGroupRequest) GetJoinRule() JoinRule {
 type CreateGroupResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // The same as in InviteResponse.
+	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // See InviteResponse for `user_ids`, `refused` and `invited`.
 	Refused        []string               `protobuf:"bytes,3,rep,name=refused,proto3" json:"refused,omitempty"`
 	Invited        []string               `protobuf:"bytes,4,rep,name=invited,proto3" json:"invited,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -185,7 +187,7 @@ func (x *CreateGroupResponse) GetInvited() []string {
 type GetGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // The token of a link, for somebody who is not a member.
+	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // An invite link token, which lets a non-member preview the conversation.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -234,8 +236,8 @@ func (x *GetGroupRequest) GetLink() string {
 	return ""
 }
 
-// GetGroupResponse contains only the type, name, announcement, number of members and how to get in if the
-// caller is not a member but may join, or may ask to.
+// GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
+// announcement, member count and the fields about joining.
 type GetGroupResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -246,21 +248,22 @@ type GetGroupResponse struct {
 	HistoryHidden  bool                   `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
 	JoinRule       JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	CreatedAt      int64                  `protobuf:"varint,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`      // Unix milliseconds.
-	Role           Role                   `protobuf:"varint,9,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`               // Role of the caller; absent: they are not a member.
-	Type           Conversation_Type      `protobuf:"varint,10,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"` // GROUP or CHANNEL.
-	Signatures     bool                   `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Only in a channel: posts show who wrote them.
-	// Clients must subscribe to the log of a large conversation while it is open. They receive
-	// the events of a small conversation without that.
+	Role           Role                   `protobuf:"varint,9,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`               // The caller's rank. Unset for non-members.
+	Type           Conversation_Type      `protobuf:"varint,10,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"` // GROUP, CHANNEL or TRIBE.
+	Signatures     bool                   `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Channels only: whether posts show their author.
+	// Whether the conversation is large. A large conversation sends events only to subscribed clients, so
+	// subscribe to it while it is on screen.
 	Large         bool          `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
-	Rights        []Right_Kind  `protobuf:"varint,14,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // All that the caller may do now.
+	Rights        []Right_Kind  `protobuf:"varint,14,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // The caller's current rights.
 	Roles         []*CustomRole `protobuf:"bytes,15,rep,name=roles,proto3" json:"roles,omitempty"`
-	Me            *GroupMember  `protobuf:"bytes,16,opt,name=me,proto3" json:"me,omitempty"`                                             // The caller.
-	Requests      uint32        `protobuf:"varint,17,opt,name=requests,proto3" json:"requests,omitempty"`                                // Only with APPROVE: open requests to join; 100 means 100 or more.
-	NeedsApproval bool          `protobuf:"varint,18,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // The caller is not a member, and can only use AskToJoin.
-	Requested     bool          `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`                              // They have done so, and nobody has decided yet.
-	// For so long moderators can read what a message said before it was edited or revoked; 0: they cannot. Tell members.
+	Me            *GroupMember  `protobuf:"bytes,16,opt,name=me,proto3" json:"me,omitempty"`                                             // The caller's membership.
+	Requests      uint32        `protobuf:"varint,17,opt,name=requests,proto3" json:"requests,omitempty"`                                // The number of pending join requests, capped at 100. Requires APPROVE.
+	NeedsApproval bool          `protobuf:"varint,18,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // Whether the caller must use AskToJoin to become a member.
+	Requested     bool          `protobuf:"varint,19,opt,name=requested,proto3" json:"requested,omitempty"`                              // Whether the caller has a pending join request.
+	// How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
+	// means that originals are not kept. Clients should disclose this to members.
 	OriginalsKeptMs int64  `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
-	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // Of the tribe to which a group belongs; 0: none.
+	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // The tribe that the group belongs to, or zero.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -435,15 +438,14 @@ func (x *GetGroupResponse) GetTribeId() uint64 {
 	return 0
 }
 
-// GroupMembersRequest lists members in the order of their user numbers. In a channel,
-// subscribers see only the admins and the owner; admins and the owner also see the first
-// subscribers.
+// GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
+// subscribers see only the owner and admins, and admins see up to `subscribers_shown` subscribers.
 type GroupMembersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // The profile's page size is the default and the maximum.
-	Admins         bool                   `protobuf:"varint,4,opt,name=admins,proto3" json:"admins,omitempty"` // Only admins and the owner.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // The page size. The tenant's policy sets the default and maximum.
+	Admins         bool                   `protobuf:"varint,4,opt,name=admins,proto3" json:"admins,omitempty"` // Returns only the owner and admins.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -509,7 +511,7 @@ func (x *GroupMembersRequest) GetAdmins() bool {
 type GroupMembersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []*GroupMember         `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -564,13 +566,17 @@ type GroupMember struct {
 	Role     Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
 	JoinedAt int64                  `protobuf:"varint,3,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"` // Unix milliseconds.
 	Title    string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`
-	// Ids of their custom roles. Only they and moderators see those that allow nothing, and the next three fields.
-	Roles         []uint32           `protobuf:"varint,5,rep,packed,name=roles,proto3" json:"roles,omitempty"`
-	LapsedRoles   []uint32           `protobuf:"varint,6,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"` // Roles that they had before they left. Only their denials count, until they are taken.
-	Restriction   *Restriction       `protobuf:"bytes,7,opt,name=restriction,proto3" json:"restriction,omitempty"`
+	// The IDs of the member's custom roles. Roles that allow no rights are visible only to the member and
+	// moderators, as are `lapsed_roles`, `restriction` and `how`.
+	Roles []uint32 `protobuf:"varint,5,rep,packed,name=roles,proto3" json:"roles,omitempty"`
+	// Roles that the member gave up or lost by leaving. The rights that they deny stay denied until a
+	// moderator removes the role.
+	LapsedRoles []uint32     `protobuf:"varint,6,rep,packed,name=lapsed_roles,json=lapsedRoles,proto3" json:"lapsed_roles,omitempty"`
+	Restriction *Restriction `protobuf:"bytes,7,opt,name=restriction,proto3" json:"restriction,omitempty"`
+	// How the member joined.
 	How           Admission_How      `protobuf:"varint,8,opt,name=how,proto3,enum=kith.v1.Admission_How" json:"how,omitempty"`
-	Attributes    []*MemberAttribute `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty"` // Only from GetMembers.
-	Outranked     bool               `protobuf:"varint,10,opt,name=outranked,proto3" json:"outranked,omitempty"` // Only from GetMembers: the caller outranks them.
+	Attributes    []*MemberAttribute `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty"` // Set only by GetMembers.
+	Outranked     bool               `protobuf:"varint,10,opt,name=outranked,proto3" json:"outranked,omitempty"` // Whether the caller outranks the member. Set only by GetMembers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -771,17 +777,18 @@ func (x *GetGroupMembersResponse) GetMembers() []*GroupMember {
 	return nil
 }
 
-// InviteRequest names people, and the conversation `via` that the caller shares with them, if
-// that is not a direct conversation: many people let only those add them whom they know. Only an
-// admin can invite somebody whom an admin has removed.
+// InviteRequest lists the users to add or invite. Inviting a banned user requires the BAN right, and lifts
+// the ban.
 type InviteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Via            uint64                 `protobuf:"varint,4,opt,name=via,proto3" json:"via,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Optional. The ID of another conversation that the caller shares with the users, for users whose
+	// privacy settings let only acquaintances add them. Direct conversations are detected automatically.
+	Via           uint64 `protobuf:"varint,4,opt,name=via,proto3" json:"via,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InviteRequest) Reset() {
@@ -842,14 +849,14 @@ func (x *InviteRequest) GetVia() uint64 {
 	return 0
 }
 
-// InviteResponse lists the invited people who are now members, including those who already
-// were. If the caller may not see the subscribers of a channel, it does not show which of them
-// could not come back.
+// InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
+// result does not reveal who is subscribed, has left or is banned.
 type InviteResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	UserIds []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Refused []string               `protobuf:"bytes,2,rep,name=refused,proto3" json:"refused,omitempty"` // People whom the caller cannot invite.
-	// People who were sent an invitation, or who did not want one: the caller does not learn which.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Users who are now members, including existing members.
+	UserIds []string `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Refused []string `protobuf:"bytes,2,rep,name=refused,proto3" json:"refused,omitempty"` // Users that the caller cannot invite.
+	// Users who were sent an invitation. For privacy, this includes users whose settings discard it.
 	Invited       []string `protobuf:"bytes,3,rep,name=invited,proto3" json:"invited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -906,15 +913,15 @@ func (x *InviteResponse) GetInvited() []string {
 	return nil
 }
 
-// InviteAllRequest invites all members of the conversation `via`, one page at a time. The
-// caller must be an admin there, or a member if the conversation is so small that one Invite
-// could include everybody. People whom an admin has removed are not invited.
+// InviteAllRequest invites the members of the conversation `via`, one page per call. The caller must be a
+// member of `via`, and needs the APPROVE right there if it has more members than a single Invite call
+// accepts. Banned users are skipped.
 type InviteAllRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Via            uint64                 `protobuf:"varint,3,opt,name=via,proto3" json:"via,omitempty"`
-	Cursor         string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Cursor         string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -979,9 +986,9 @@ func (x *InviteAllRequest) GetCursor() string {
 
 type InviteAllResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // The same as in InviteResponse.
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // See InviteResponse for `user_ids`, `refused` and `invited`.
 	Refused       []string               `protobuf:"bytes,2,rep,name=refused,proto3" json:"refused,omitempty"`
-	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	Invited       []string               `protobuf:"bytes,4,rep,name=invited,proto3" json:"invited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1091,7 +1098,7 @@ func (x *AddedByRequest) GetUserId() string {
 
 type AddedByResponse struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // At most the latest 500.
+	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"` // Limited to the 500 most recent.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1249,7 +1256,7 @@ func (*InvitationsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
 }
 
-// InvitationsResponse lists the invitations in the order of their conversation ids.
+// InvitationsResponse lists the invitations, sorted by conversation ID.
 type InvitationsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitations   []*Invitation          `protobuf:"bytes,1,rep,name=invitations,proto3" json:"invitations,omitempty"`
@@ -1385,7 +1392,7 @@ func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
 type MayAddRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // Both are in a conversation in which they can see each other.
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // Whether the two users share a conversation in which they can see each other.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1569,7 +1576,7 @@ func (*InvitedResponse) Descriptor() ([]byte, []int) {
 type UninvitedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Declined       bool                   `protobuf:"varint,2,opt,name=declined,proto3" json:"declined,omitempty"` // The conversation remembers that.
+	Declined       bool                   `protobuf:"varint,2,opt,name=declined,proto3" json:"declined,omitempty"` // Whether the conversation keeps a row about the user.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1738,7 +1745,7 @@ type JoinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Link           string                 `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"` // The token of a link.
+	Link           string                 `protobuf:"bytes,3,opt,name=link,proto3" json:"link,omitempty"` // Optional. An invite link token.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1918,15 +1925,19 @@ func (*LeaveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
-// RemoveRequest removes a person. They cannot join again until the ban is over, or somebody with the right BAN invites or unbans
-// them. People who left by themselves can join again, unless an admin removes them afterwards.
+// RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
+// right invites or unbans the user. Users who have already left can also be banned.
 type RemoveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                         // When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never.
-	DeleteMessages bool                   `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"` // Revoke all their messages, which may take a while. Their reactions and votes stay. The caller needs DELETE_MESSAGES.
+	// When the ban expires, in Unix milliseconds. The ban is permanent if this is unset, less than 30
+	// seconds away or more than 366 days away.
+	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// Also deletes all of the user's messages, asynchronously. Their reactions and votes are kept. Requires
+	// the DELETE_MESSAGES right.
+	DeleteMessages bool `protobuf:"varint,5,opt,name=delete_messages,json=deleteMessages,proto3" json:"delete_messages,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2035,8 +2046,8 @@ func (*RemoveResponse) Descriptor() ([]byte, []int) {
 type BansRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2095,7 +2106,7 @@ func (x *BansRequest) GetLimit() uint32 {
 type BansResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []*BannedUser          `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2147,9 +2158,9 @@ func (x *BansResponse) GetCursor() string {
 type BannedUser struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`        // User id of the admin who removed them.
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`        // The ID of the user who issued the ban.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // 0: for ever.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the ban expires, in Unix milliseconds. Zero means never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2308,8 +2319,7 @@ func (*UnbanResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
-// SetRoleRequest makes a member an admin, or an admin a member. With the role OWNER, the
-// member becomes the owner and the old owner becomes an admin.
+// SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership.
 type SetRoleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2414,9 +2424,8 @@ func (*SetRoleResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
-// ChangeGroupRequest changes only the fields that are set. For the name and the announcement,
-// the caller needs CHANGE_INFO; for everything else CHANGE_SETTINGS, and each right that
-// the new permissions give or take.
+// ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
+// every right that the change grants or removes.
 type ChangeGroupRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2426,7 +2435,7 @@ type ChangeGroupRequest struct {
 	Permissions     *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
 	HistoryHidden   *bool                  `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3,oneof" json:"history_hidden,omitempty"`
 	JoinRule        JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	WithholdNothing bool                   `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Empty `withheld` in the permissions.
+	WithholdNothing bool                   `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Clears `permissions.withheld`.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2553,8 +2562,8 @@ func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
-// DissolveRequest ends the conversation for everybody, at once and permanently. Like people
-// who have left, the members can still read what they could read before.
+// DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
+// to the history that they could see before.
 type DissolveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2698,8 +2707,8 @@ func (x *MembersToInviteRequest) GetCursor() string {
 type MembersToInviteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`         // Empty: this is the last page.
-	Acquainted    []string               `protobuf:"bytes,3,rep,name=acquainted,proto3" json:"acquainted,omitempty"` // Those of them who take part in the conversation.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`         // The cursor for the next page. Empty on the last page.
+	Acquainted    []string               `protobuf:"bytes,3,rep,name=acquainted,proto3" json:"acquainted,omitempty"` // The subset of `user_ids` who count as the caller's acquaintances.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2840,7 +2849,7 @@ type ReviewAddedRequest struct {
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Minor         bool                   `protobuf:"varint,2,opt,name=minor,proto3" json:"minor,omitempty"`
 	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Invited       bool                   `protobuf:"varint,4,opt,name=invited,proto3" json:"invited,omitempty"` // The members are done.
+	Invited       bool                   `protobuf:"varint,4,opt,name=invited,proto3" json:"invited,omitempty"` // Scan invitations instead of members. This is the second phase.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2941,8 +2950,8 @@ func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
 
 type UndoAddingRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Who has added the minor.
-	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                // Conversation id.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The user who added the minor.
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                // Continue after this conversation ID.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3392,11 +3401,11 @@ func (x *GroupCreated) GetName() string {
 	return ""
 }
 
-// MemberJoined is sent when somebody has become a member, unless the conversation is large.
+// MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations.
 type MemberJoined struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `by` of the Event is the person who invited them, or the same user if they joined by
-	// themselves.
+	// The new member. The event's `by` is the user who added them, or the member if they joined on their
+	// own.
 	UserId        string `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3439,7 +3448,7 @@ func (x *MemberJoined) GetUserId() string {
 	return ""
 }
 
-// MemberLeft is sent when a member has left. It is the last event that they receive.
+// MemberLeft is sent when a member leaves. It is the last event that the departing member receives.
 type MemberLeft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -3484,7 +3493,8 @@ func (x *MemberLeft) GetUserId() string {
 	return ""
 }
 
-// MemberRemoved is sent when a member was removed. It is the last event that they receive.
+// MemberRemoved is sent when a moderator removes a member. It is the last event that the removed member
+// receives.
 type MemberRemoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -3529,7 +3539,8 @@ func (x *MemberRemoved) GetUserId() string {
 	return ""
 }
 
-// RoleChanged is sent when a member has another role.
+// RoleChanged is sent to members when a member is promoted or demoted. Channels send AdminsChanged
+// instead.
 type RoleChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -3582,7 +3593,8 @@ func (x *RoleChanged) GetRole() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
-// GroupChanged contains all properties of the group after a change.
+// GroupChanged is sent to members when the name, announcement or settings change. It contains all current
+// values.
 type GroupChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3659,7 +3671,7 @@ func (x *GroupChanged) GetJoinRule() JoinRule {
 	return JoinRule_JOIN_RULE_UNSPECIFIED
 }
 
-// GroupDissolved is the last event of a conversation for everybody in it.
+// GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
 type GroupDissolved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3696,7 +3708,7 @@ func (*GroupDissolved) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
-// MembersJoined is sent instead of MemberJoined when several people join at once.
+// MembersJoined is sent instead of MemberJoined when several users are added at once.
 type MembersJoined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
@@ -3741,8 +3753,7 @@ func (x *MembersJoined) GetUserIds() []string {
 	return nil
 }
 
-// InvitationReceived and InvitationEnded are in the log of the invited user. An invitation ends
-// when the user declines or joins, when it is too old, or when they block the person who sent it.
+// InvitationReceived is sent to a user when they are invited to a conversation.
 type InvitationReceived struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Invitation    *Invitation            `protobuf:"bytes,1,opt,name=invitation,proto3" json:"invitation,omitempty"`
@@ -3787,7 +3798,8 @@ func (x *InvitationReceived) GetInvitation() *Invitation {
 	return nil
 }
 
-// InvitationEnded is sent when an invitation of the user is no longer open.
+// InvitationEnded is sent to a user when their invitation is accepted, declined, canceled or expires, or
+// when they block its sender.
 type InvitationEnded struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3832,13 +3844,14 @@ func (x *InvitationEnded) GetConversationId() uint64 {
 	return 0
 }
 
-// A Ban is a person whom an admin has removed. It is not in their copy: only admins see who is banned.
+// A Ban records that a user is banned from the conversation. It is excluded from the user's data export,
+// because only moderators can see bans.
 type Ban struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // Member number of the admin.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`       // The member number of the moderator who issued the ban.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When a timer deletes it; 0: never.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the ban expires, in Unix milliseconds. Zero means never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3901,13 +3914,13 @@ func (x *Ban) GetUntil() int64 {
 	return 0
 }
 
-// An InvitedPerson has an invitation to this conversation, and may join it.
+// An InvitedPerson is the conversation's record of an invitation, which allows the user to join.
 type InvitedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`                    // Member number of the person who invited them last; 0: they have declined.
-	Earlier       []uint32               `protobuf:"varint,3,rep,packed,name=earlier,proto3" json:"earlier,omitempty"`   // The first others who have invited them.
-	Declined      []uint32               `protobuf:"varint,4,rep,packed,name=declined,proto3" json:"declined,omitempty"` // Those whose invitation they have declined.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`                    // The latest inviter's member number. Zero if the invitation was declined or canceled.
+	Earlier       []uint32               `protobuf:"varint,3,rep,packed,name=earlier,proto3" json:"earlier,omitempty"`   // The member numbers of up to 16 earlier inviters.
+	Declined      []uint32               `protobuf:"varint,4,rep,packed,name=declined,proto3" json:"declined,omitempty"` // The member numbers of inviters whose invitations were declined.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3970,11 +3983,11 @@ func (x *InvitedPerson) GetDeclined() []uint32 {
 	return nil
 }
 
-// An Invitation is an invitation that a user has received.
+// An Invitation is a user's pending invitation to a conversation.
 type Invitation struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	By             string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // User id of the person who invited them last.
+	By             string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // The user ID of the most recent inviter.
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -4031,7 +4044,7 @@ func (x *Invitation) GetAt() int64 {
 	return 0
 }
 
-// An Adder is somebody who has added the user to groups or channels.
+// An Adder lists the groups and channels to which another user has added this user.
 type Adder struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConversationIds []uint64               `protobuf:"varint,1,rep,packed,name=conversation_ids,json=conversationIds,proto3" json:"conversation_ids,omitempty"`
@@ -4084,7 +4097,8 @@ func (x *Adder) GetCountsUntil() int64 {
 	return 0
 }
 
-// GroupAddQuota has the time of the daily quota of all whom the user has not chosen: see user.DailyQuota.
+// GroupAddQuota stores the daily quota for adding this user to groups that is shared by everyone except
+// their friends and contacts. See user.DailyQuota.
 type GroupAddQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AddedUntil    int64                  `protobuf:"varint,2,opt,name=added_until,json=addedUntil,proto3" json:"added_until,omitempty"`
@@ -4129,7 +4143,8 @@ func (x *GroupAddQuota) GetAddedUntil() int64 {
 	return 0
 }
 
-// ChannelInviteQuota counts the invitations to a channel, and limits those who may not see its members: see user.DailyQuota.
+// ChannelInviteQuota stores a channel's daily invitation quota. All invitations count toward it, but it is
+// enforced only for inviters who cannot see the subscribers. See user.DailyQuota.
 type ChannelInviteQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
@@ -4436,30 +4451,30 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b8\x10\x02\x18\x01\"F\n" +
 	"\x0fInvitationEnded\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\n" +
-	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"\x92\x01\n" +
+	"\x92\xb5\x18\x06\b9\x10\x02\x18\x01\"\x8a\x01\n" +
 	"\x03Ban\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until:<\x9a\xb5\x188\b2\x1a+to keep them from coming back by themselves0\x01@\x01J\x01\x03X\x01\"\xa0\x01\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until:4\x9a\xb5\x180\b2\x1a#to stop banned users from rejoining0\x01@\x01J\x01\x03X\x01\"\xa6\x01\n" +
 	"\rInvitedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\rR\x02by\x12\x18\n" +
 	"\aearlier\x18\x03 \x03(\rR\aearlier\x12\x1a\n" +
-	"\bdeclined\x18\x04 \x03(\rR\bdeclined:0\x9a\xb5\x18,\b3\x1a\x1fto let them in when they accept0\x01@\x01J\x01\x03X\x01\"\xa8\x01\n" +
+	"\bdeclined\x18\x04 \x03(\rR\bdeclined:6\x9a\xb5\x182\b3\x1a%to add invited users when they accept0\x01@\x01J\x01\x03X\x01\"\x9f\x01\n" +
 	"\n" +
 	"Invitation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:Q\x9a\xb5\x18M\b4\x1a3to show the user who has invited them, and where to*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xc0\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:H\x9a\xb5\x18D\b4\x1a*to show your invitations and who sent them*\vinvitations0\x01@\x01J\x01\x04X\x01\"\xd3\x01\n" +
 	"\x05Adder\x12)\n" +
 	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\x12!\n" +
-	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:i\x9a\xb5\x18e\b5\x1aOto limit how often somebody adds the user to groups, and to leave these at once*\adialogs0\x01@\x01J\x01\x03X\x01\"v\n" +
+	"\fcounts_until\x18\x02 \x01(\x03R\vcountsUntil:|\x9a\xb5\x18x\b5\x1abto limit how often one person can add you to groups, and to let you leave those groups all at once*\adialogs0\x01@\x01J\x01\x03X\x01\"s\n" +
 	"\rGroupAddQuota\x12\x1f\n" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
-	"addedUntil:>\x9a\xb5\x18:\b6\x1a0to limit how often others add the user to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x83\x01\n" +
+	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:J\x9a\xb5\x18F\b7\x1a<to limit how many people the subscribers of a channel invite0\x03@\x01X\x012\xd4%\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xd4%\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +

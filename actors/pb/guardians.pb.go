@@ -24,7 +24,7 @@ const (
 type InviteGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Renew         bool                   `protobuf:"varint,2,opt,name=renew,proto3" json:"renew,omitempty"` // Ends the code that the caller has, and makes a new one.
+	Renew         bool                   `protobuf:"varint,2,opt,name=renew,proto3" json:"renew,omitempty"` // Invalidates the current code and creates a new one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -75,7 +75,7 @@ func (x *InviteGuardianRequest) GetRenew() bool {
 
 type InviteGuardianResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`                             // "k7q-w2m-9dx"
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`                             // For example, "k7q-w2m-9dx".
 	ExpiresAt     int64                  `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -217,7 +217,7 @@ type AcceptGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Code          string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Purposes      []string               `protobuf:"bytes,3,rep,name=purposes,proto3" json:"purposes,omitempty"` // From Consents.List.
+	Purposes      []string               `protobuf:"bytes,3,rep,name=purposes,proto3" json:"purposes,omitempty"` // The purposes to allow, from Consents.List. May be empty.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -355,8 +355,8 @@ func (*ListGuardiansRequest) Descriptor() ([]byte, []int) {
 
 type ListGuardiansResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Guardian      *GuardianItem          `protobuf:"bytes,1,opt,name=guardian,proto3" json:"guardian,omitempty"` // Of the caller. Absent: they have none.
-	Wards         []*GuardianItem        `protobuf:"bytes,2,rep,name=wards,proto3" json:"wards,omitempty"`       // The minors whose guardian the caller is.
+	Guardian      *GuardianItem          `protobuf:"bytes,1,opt,name=guardian,proto3" json:"guardian,omitempty"` // The caller's guardian, if any.
+	Wards         []*GuardianItem        `protobuf:"bytes,2,rep,name=wards,proto3" json:"wards,omitempty"`       // The minors for whom the caller is the guardian.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -408,8 +408,8 @@ func (x *ListGuardiansResponse) GetWards() []*GuardianItem {
 type GuardianItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"` // For which the minor's data may be used, if the minor agrees, too.
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`            // Since when, in Unix milliseconds.
+	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"` // The purposes that the guardian allows. The minor must still consent to each.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`            // When the guardianship was created or last updated, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -653,7 +653,7 @@ type StoreGuardianCodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	DeviceId      string                 `protobuf:"bytes,3,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // On which the minor has made the code.
+	DeviceId      string                 `protobuf:"bytes,3,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"` // The device on which the minor created the code.
 	ExpiresAt     int64                  `protobuf:"varint,4,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -757,7 +757,7 @@ type CheckGuardianRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	DeviceId      string                 `protobuf:"bytes,2,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	CodeExpiresAt int64                  `protobuf:"varint,3,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // Only for the minor: it stands for the code, which must be their present one.
+	CodeExpiresAt int64                  `protobuf:"varint,3,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // Set only for the minor. Identifies the code, which must be their current one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -817,8 +817,8 @@ type CheckGuardianResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Adult         bool                   `protobuf:"varint,1,opt,name=adult,proto3" json:"adult,omitempty"`
 	NeedsGuardian bool                   `protobuf:"varint,2,opt,name=needs_guardian,json=needsGuardian,proto3" json:"needs_guardian,omitempty"`
-	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"` // The user is signed in on the device of the request, or was.
-	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                               // The user is the guardian of as many minors as anybody can be.
+	UsesDevice    bool                   `protobuf:"varint,3,opt,name=uses_device,json=usesDevice,proto3" json:"uses_device,omitempty"` // True if the user is or was signed in on `device_id`.
+	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`                               // True if the user has reached the limit of minors per guardian.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -887,8 +887,8 @@ type SetGuardianRequest struct {
 	Purposes      []string               `protobuf:"bytes,2,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	Begins        bool                   `protobuf:"varint,3,opt,name=begins,proto3" json:"begins,omitempty"`
 	Ends          bool                   `protobuf:"varint,4,opt,name=ends,proto3" json:"ends,omitempty"`
-	GuardianId    string                 `protobuf:"bytes,5,opt,name=guardian_id,json=guardianId,proto3" json:"guardian_id,omitempty"`             // Empty: the caller.
-	CodeExpiresAt int64                  `protobuf:"varint,6,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // With `begins`, as in CheckGuardianRequest.
+	GuardianId    string                 `protobuf:"bytes,5,opt,name=guardian_id,json=guardianId,proto3" json:"guardian_id,omitempty"`             // Defaults to the caller.
+	CodeExpiresAt int64                  `protobuf:"varint,6,opt,name=code_expires_at,json=codeExpiresAt,proto3" json:"code_expires_at,omitempty"` // Identifies the accepted code. Set only with `begins`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1105,8 +1105,8 @@ func (*SetWardResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{20}
 }
 
-// GuardianChanged says that the user has a guardian, has none any more, or that the guardian has
-// changed the purposes.
+// GuardianChanged is sent to a minor's devices when they gain or lose a guardian, or when the allowed
+// purposes change.
 type GuardianChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1143,7 +1143,7 @@ func (*GuardianChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_guardians_guardians_proto_rawDescGZIP(), []int{21}
 }
 
-// WardsChanged says the same to the guardian.
+// WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends.
 type WardsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1241,7 +1241,8 @@ func (x *Guardian) GetAt() int64 {
 	return 0
 }
 
-// An OwnGuardianCode says which code of the user is valid. The code is computed from the time.
+// An OwnGuardianCode identifies the minor's current code, which is derived from its expiry time with a
+// keyed hash.
 type OwnGuardianCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ExpiresAt     int64                  `protobuf:"varint,1,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds.
@@ -1286,7 +1287,7 @@ func (x *OwnGuardianCode) GetExpiresAt() int64 {
 	return 0
 }
 
-// A GuardedMinor is a minor whose guardian the user is.
+// A GuardedMinor is a minor for whom the user is the guardian.
 type GuardedMinor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1347,7 +1348,7 @@ func (x *GuardedMinor) GetAt() int64 {
 	return 0
 }
 
-// A GuardianCode is an invitation that was not accepted yet. It belongs to the code.
+// A GuardianCode is a pending guardian invitation, stored on the code's entity.
 type GuardianCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1484,24 +1485,24 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x04ends\x18\x04 \x01(\bR\x04ends\"\x11\n" +
 	"\x0fSetWardResponse\"\x1e\n" +
 	"\x0fGuardianChanged:\v\x92\xb5\x18\a\b\xf0\x02\x10\x02\x18\x01\"\x1b\n" +
-	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xb4\x01\n" +
+	"\fWardsChanged:\v\x92\xb5\x18\a\b\xf1\x02\x10\x02\x18\x01\"\xae\x01\n" +
 	"\bGuardian\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:]\x9a\xb5\x18Y\b\xe8\x01\x1aDto know who allows a minor to use the server, and for which purposes*\bguardian0\x01@\x01X\x01J\x04\b\x04\x10\x05\"\x81\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:W\x9a\xb5\x18S\b\xe8\x01\x1a>to record who gave consent for a minor, and for which purposes*\bguardian0\x01@\x01X\x01J\x04\b\x04\x10\x05\"o\n" +
 	"\x0fOwnGuardianCode\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x01 \x01(\x03R\texpiresAt:O\x9a\xb5\x18K\b\xeb\x01\x1a*to know which code for a guardian is valid*\bguardian0\x01@\x01X\x01r\n" +
-	"expires_at\"\xa0\x01\n" +
+	"expires_at\x18\x01 \x01(\x03R\texpiresAt:=\x9a\xb5\x189\b\xeb\x01\x1a\x18to verify guardian codes*\bguardian0\x01@\x01X\x01r\n" +
+	"expires_at\"\x9b\x01\n" +
 	"\fGuardedMinor\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:K\x9a\xb5\x18G\b\xe9\x01\x1a/to show guardians for whom they are responsible*\bguardian0\x01@\x01J\x01\x03X\x01\"\xb5\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:F\x9a\xb5\x18B\b\xe9\x01\x1a*to show guardians the minors in their care*\bguardian0\x01@\x01J\x01\x03X\x01\"\xbc\x01\n" +
 	"\fGuardianCode\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tdevice_id\x18\x02 \x01(\tR\bdeviceId\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x03 \x01(\x03R\texpiresAt:P\x9a\xb5\x18L\b\xea\x01\x1a,to find the minor who has invited a guardian0\x01@\x01X\x01j\auser_idr\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt:W\x9a\xb5\x18S\b\xea\x01\x1a3to match a guardian with the minor who invited them0\x01@\x01X\x01j\auser_idr\n" +
 	"expires_at2\x94\a\n" +
 	"\tGuardians\x12U\n" +
 	"\x06Invite\x12\x1e.kith.v1.InviteGuardianRequest\x1a\x1f.kith.v1.InviteGuardianResponse\"\n" +

@@ -21,10 +21,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// SetInterestsRequest has no request_id: deleted tags could be guessed from the hash that recognises a retry.
+// SetInterestsRequest has no request_id, because the stored hash used to detect retries could reveal
+// deleted tags.
 type SetInterestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"` // At most 20, of at most 30 characters each.
+	Tags          []string               `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"` // Up to 20 tags of up to 30 characters each.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -228,7 +229,8 @@ func (*GetInterestsRequest) Descriptor() ([]byte, []int) {
 
 type GetInterestsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As they are compared: in Unicode's form NFKC and lower case, with single spaces, without a leading #, each once.
+	// The normalized tags: Unicode NFKC, lowercase, with whitespace collapsed and any leading # and
+	// duplicates removed.
 	Tags          []string `protobuf:"bytes,1,rep,name=tags,proto3" json:"tags,omitempty"`
 	Paused        bool     `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -279,8 +281,8 @@ func (x *GetInterestsResponse) GetPaused() bool {
 	return false
 }
 
-// InterestsChanged says that the user has changed their tags, or has turned matching on or off. It does not have the
-// tags, because events stay.
+// InterestsChanged is sent to the user's devices when the user changes their tags, or pauses or resumes
+// matching. It omits the tags, to keep them out of the event log.
 type InterestsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -317,7 +319,7 @@ func (*InterestsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_interests_proto_rawDescGZIP(), []int{6}
 }
 
-// OwnInterests has the tags of the user.
+// OwnInterests stores the user's interest tags.
 type OwnInterests struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Interests     []string               `protobuf:"bytes,1,rep,name=interests,proto3" json:"interests,omitempty"`
@@ -370,7 +372,7 @@ func (x *OwnInterests) GetPaused() bool {
 	return false
 }
 
-// InterestQuota counts the tags that the user has added. It stays when the tags are deleted.
+// InterestQuota tracks the daily limit on added tags. Deleting tags does not reset it.
 type InterestQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // See user.DailyQuota.
@@ -432,12 +434,12 @@ const file_actors_feature_nearby_interests_proto_rawDesc = "" +
 	"\x14GetInterestsResponse\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\"\x1f\n" +
-	"\x10InterestsChanged:\v\x92\xb5\x18\a\b\x90\x04\x10\x02\x18\x01\"\x9a\x01\n" +
+	"\x10InterestsChanged:\v\x92\xb5\x18\a\b\x90\x04\x10\x02\x18\x01\"\x86\x01\n" +
 	"\fOwnInterests\x12\x1c\n" +
 	"\tinterests\x18\x01 \x03(\tR\tinterests\x12\x16\n" +
-	"\x06paused\x18\x02 \x01(\bR\x06paused:T\x9a\xb5\x18P\b\xb8\x02\x1a=to show first those people nearby who have the same interests*\x06nearby0\x01@\x01X\x01\"\x94\x01\n" +
+	"\x06paused\x18\x02 \x01(\bR\x06paused:@\x9a\xb5\x18<\b\xb8\x02\x1a)to rank people nearby by shared interests*\x06nearby0\x01@\x01X\x01\"\x8e\x01\n" +
 	"\rInterestQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:`\x9a\xb5\x18\\\b\xb9\x02\x1a;to limit how many interests of others one account can guess*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x83\x02\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:Z\x9a\xb5\x18V\b\xb9\x02\x1a5to limit attempts to guess other people’s interests*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x83\x02\n" +
 	"\tInterests\x12O\n" +
 	"\x03Set\x12\x1c.kith.v1.SetInterestsRequest\x1a\x1d.kith.v1.SetInterestsResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12T\n" +
 	"\x05Pause\x12\x1e.kith.v1.PauseInterestsRequest\x1a\x1f.kith.v1.PauseInterestsResponse\"\n" +

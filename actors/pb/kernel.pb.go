@@ -26,12 +26,12 @@ const (
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  uint32                 `protobuf:"varint,1,opt,name=type,proto3" json:"type,omitempty"` // The number in the (event) option of the body's type.
-	Seq   uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`   // Position in the log: 1, 2, 3 …, without gaps and never reused.
+	Seq   uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`   // The event's position in the log. Starts at 1, has no gaps, and is never reused.
 	At    int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds, by the server's clock.
-	By    string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`      // User id of the author; empty: the server, a channel, or a deleted account.
+	By    string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`      // The author's user id. Empty if the author is the server, a channel or a deleted account.
 	Body  []byte                 `protobuf:"bytes,5,opt,name=body,proto3" json:"body,omitempty"`
-	// Only in signals, which are sent outside of channels: the channel of the conversation that
-	// the signal belongs to. Empty: the signal belongs to a user, whom the body names.
+	// Set only for signals, which are delivered outside of channels. It is the channel of the signal's
+	// conversation, or empty if the signal is about a user identified in the body.
 	Channel       string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -200,8 +200,8 @@ func (*Unreadable) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{2}
 }
 
-// Stub is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
-// Ask for the event: Posts.Get and Messages.History return it if it is for you.
+// Stub is delivered in place of an event that only some recipients may read, such as a post. It has the
+// same seq as the event. Call Posts.Get or Messages.History to fetch the event, if you have access.
 type Stub struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -276,16 +276,16 @@ func (*Log) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{4}
 }
 
-// StoredReply contains the reply to a command with a request id, unless an event in the log
-// contains that reply. `request` in the key is a hash of the device and the request id.
+// StoredReply holds a command's reply for idempotent retries, unless the reply is stored inline in the
+// log. The key part `request` is a hash of the device and the request id.
 //
-// The rows of user 0 list the requests whose replies are in the log. The last part of their
-// key is a section of the log: see actors/entity/dedup_inline.go.
+// Rows of user 0 list the requests whose replies are inline. Their last key part is a log segment. See
+// actors/entity/dedup_inline.go.
 type StoredReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Request       uint32                 `protobuf:"fixed32,1,opt,name=request,proto3" json:"request,omitempty"` // Hash of the canonical request.
 	Reply         []byte                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
-	Listed        []byte                 `protobuf:"bytes,3,opt,name=listed,proto3" json:"listed,omitempty"` // Only in rows of user 0.
+	Listed        []byte                 `protobuf:"bytes,3,opt,name=listed,proto3" json:"listed,omitempty"` // The segment's request list. Set only for user 0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -488,7 +488,7 @@ type Outbox struct {
 	Device     string                 `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`
 	Request    []byte                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"`
 	At         int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	// It was a dead letter before: the receiver may already have received later tells.
+	// Set for a replayed dead letter, which may arrive after later tells.
 	Again         bool `protobuf:"varint,7,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -573,7 +573,7 @@ func (x *Outbox) GetAgain() bool {
 	return false
 }
 
-// A DeadLetter is a tell that was set aside because its method panicked or does not exist.
+// A DeadLetter is a tell that could not be delivered. An operator can replay it.
 type DeadLetter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tell          *Outbox                `protobuf:"bytes,1,opt,name=tell,proto3" json:"tell,omitempty"`
@@ -749,16 +749,14 @@ func (*TimerIndex) Descriptor() ([]byte, []int) {
 	return file_actors_pb_kernel_proto_rawDescGZIP(), []int{12}
 }
 
-// LogFloor contains the seq from which a log is complete, and the seq from which a client can
-// recover. Changes are deleted after the recovery window. Messages are deleted after their
-// retention; that is a change itself, so a client that receives this change has missed
-// nothing.
+// LogFloor records how much of a log has been deleted. Changes are deleted after the recovery window, and
+// messages after their retention period. Deleting messages emits a change, so it does not prevent a client
+// from recovering.
 type LogFloor struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Seq     uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`         // All events from this seq on exist.
 	Changes uint64                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"` // Changes below this seq were deleted.
-	// No change from this seq on was deleted: a client that has received everything below it can
-	// recover.
+	// The earliest seq from which a client can recover. No change at or after it has been deleted.
 	Heard         uint64 `protobuf:"varint,3,opt,name=heard,proto3" json:"heard,omitempty"`
 	Messages      uint64 `protobuf:"varint,4,opt,name=messages,proto3" json:"messages,omitempty"` // There are no messages below this seq.
 	unknownFields protoimpl.UnknownFields
@@ -823,11 +821,11 @@ func (x *LogFloor) GetMessages() uint64 {
 	return 0
 }
 
-// LogTimeBound records which events existed at a time. It is needed because a clock that was ahead may
-// have given events a later time.
+// LogTimeBound is an upper bound on the real time of a log's events. It corrects timestamps from a clock
+// that was ahead.
 type LogTimeBound struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Through       uint64                 `protobuf:"varint,1,opt,name=through,proto3" json:"through,omitempty"` // All events up to this seq existed.
+	Through       uint64                 `protobuf:"varint,1,opt,name=through,proto3" json:"through,omitempty"` // All events up to this seq existed at time `at`.
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`           // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -882,14 +880,15 @@ type LastCommit struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Revision uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	At       int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	// Used to continue the clock when the server restarts: `boot` identifies the start of the
-	// machine, and `up` is the time since then in milliseconds.
+	// The machine's boot id, and its uptime (`up`) in milliseconds. They let the server's time continue
+	// across a restart.
 	Boot        uint64              `protobuf:"fixed64,3,opt,name=boot,proto3" json:"boot,omitempty"`
 	Up          uint64              `protobuf:"varint,4,opt,name=up,proto3" json:"up,omitempty"`
-	ClockSynced bool                `protobuf:"varint,5,opt,name=clock_synced,json=clockSynced,proto3" json:"clock_synced,omitempty"` // The machine's clock was synchronised with time servers.
-	Recall      bool                `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`                              // Timers that were set by a wrong clock are being checked again.
+	ClockSynced bool                `protobuf:"varint,5,opt,name=clock_synced,json=clockSynced,proto3" json:"clock_synced,omitempty"` // The system clock was synchronized with time servers.
+	Recall      bool                `protobuf:"varint,6,opt,name=recall,proto3" json:"recall,omitempty"`                              // All timers are being refired after a clock correction.
 	Consumers   []*ConsumerProgress `protobuf:"bytes,7,rep,name=consumers,proto3" json:"consumers,omitempty"`
-	// Since when the time may be behind, because the machine's clock is not used. Unix milliseconds; 0: it is used.
+	// When the server stopped trusting the system clock, in Unix milliseconds. The server's time may have
+	// been behind since then. Zero if the clock is trusted.
 	UntrustedSince int64       `protobuf:"varint,8,opt,name=untrusted_since,json=untrustedSince,proto3" json:"untrusted_since,omitempty"`
 	Lags           []*ClockLag `protobuf:"bytes,9,rep,name=lags,proto3" json:"lags,omitempty"` // Oldest first.
 	unknownFields  protoimpl.UnknownFields
@@ -989,8 +988,8 @@ func (x *LastCommit) GetLags() []*ClockLag {
 	return nil
 }
 
-// A ClockLag says that the server's time was behind: what has a time after `from` and up to `through` may
-// have happened later by `by`. All are in milliseconds.
+// A ClockLag is a period when the server's time was behind. Timestamps in (`from`, `through`] may be too
+// early by up to `by`. All values are in milliseconds.
 type ClockLag struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          int64                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1051,15 +1050,15 @@ func (x *ClockLag) GetBy() int64 {
 	return 0
 }
 
-// ConsumerProgress says how far a consumer has come.
+// ConsumerProgress is a consumer's position in the journal.
 type ConsumerProgress struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
-	Commit   uint64                 `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"` // It has handled everything that this commit and earlier ones wrote to the journal.
-	// While it reads all logs, the key of the last event that it has handled there.
+	Commit   uint64                 `protobuf:"varint,2,opt,name=commit,proto3" json:"commit,omitempty"` // The last commit whose journal entries are fully handled.
+	// During a backfill, the key of the last event handled.
 	Read    []byte `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
-	StuckAt int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // Since when it cannot read the next row, in Unix milliseconds; 0: it can.
-	// Only for a consumer that begins with an event: the tenants in which that has happened, in ascending order.
+	StuckAt int64  `protobuf:"varint,4,opt,name=stuck_at,json=stuckAt,proto3" json:"stuck_at,omitempty"` // When reading the next row first failed, in Unix milliseconds, or 0.
+	// The tenants in which the consumer's StartEvent has occurred, in ascending order.
 	Begun         []uint32 `protobuf:"varint,5,rep,packed,name=begun,proto3" json:"begun,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1130,15 +1129,14 @@ func (x *ConsumerProgress) GetBegun() []uint32 {
 	return nil
 }
 
-// A Journal row names the events of one commit that have a consumer. The first elements of all
-// lists belong to the first event, and so on.
+// A Journal row lists the events of one commit that have a consumer. Its fields are parallel arrays.
 type Journal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenants       []uint32               `protobuf:"varint,1,rep,packed,name=tenants,proto3" json:"tenants,omitempty"`
 	Kinds         []uint32               `protobuf:"varint,2,rep,packed,name=kinds,proto3" json:"kinds,omitempty"`
 	Entities      []uint64               `protobuf:"fixed64,3,rep,packed,name=entities,proto3" json:"entities,omitempty"`
 	Seqs          []uint64               `protobuf:"varint,4,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
-	Types         []uint32               `protobuf:"varint,5,rep,packed,name=types,proto3" json:"types,omitempty"` // The numbers of the events' types.
+	Types         []uint32               `protobuf:"varint,5,rep,packed,name=types,proto3" json:"types,omitempty"` // Event type numbers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1208,14 +1206,14 @@ func (x *Journal) GetTypes() []uint32 {
 	return nil
 }
 
-// An Inspection says that an operator has watched the messages of a tenant.
+// An Inspection is an audit record of an operator's access to personal data.
 type Inspection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`            // Unix milliseconds.
-	Operator      string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"` // Their account on the server's machine.
+	Operator      string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"` // The operator's OS account name.
 	Tenant        string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // In their words.
-	About         string                 `protobuf:"bytes,5,opt,name=about,proto3" json:"about,omitempty"`   // The address of the user or the conversation, if it was only one.
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // Free text entered by the operator.
+	About         string                 `protobuf:"bytes,5,opt,name=about,proto3" json:"about,omitempty"`   // The entity's Ref, if a single user or conversation was accessed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1285,7 +1283,8 @@ func (x *Inspection) GetAbout() string {
 	return ""
 }
 
-// A ClusterState is something that the nodes of a cluster store about it: its members, and how far they have come in its log.
+// A ClusterState row stores cluster metadata, such as the membership or the position in the replicated
+// log.
 type ClusterState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          []byte                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -1334,7 +1333,7 @@ func (x *ClusterState) GetText() []byte {
 type TenantNumber struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	// A hash of the times for which the tenant keeps data, when all entities were last swept by them.
+	// A hash of the tenant's retention periods at its last full sweep.
 	Swept         uint64 `protobuf:"fixed64,2,opt,name=swept,proto3" json:"swept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1526,20 +1525,20 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"Unreadable:\n" +
 	"\x92\xb5\x18\x06\b\x02\x10\x02\x18\x01\"\x12\n" +
 	"\x04Stub:\n" +
-	"\x92\xb5\x18\x06\b\x03\x10\x02\x18\x01\"k\n" +
-	"\x03Log:d\x9a\xb5\x18`\b\x01\x1a%to deliver events and to keep history*\x1bconversations/<id>/messages0\x03@\x01J\x01\x01X\x02b\x0frecovery_window\"\xc0\x01\n" +
+	"\x92\xb5\x18\x06\b\x03\x10\x02\x18\x01\"{\n" +
+	"\x03Log:t\x9a\xb5\x18p\b\x01\x1a5to deliver messages and updates and keep chat history*\x1bconversations/<id>/messages0\x03@\x01J\x01\x01X\x02b\x0frecovery_window\"\xc6\x01\n" +
 	"\vStoredReply\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\aR\arequest\x12\x14\n" +
 	"\x05reply\x18\x02 \x01(\fR\x05reply\x12\x16\n" +
-	"\x06listed\x18\x03 \x01(\fR\x06listed:i\x9a\xb5\x18e\b\x02\x1a1to answer a retried request with the first result0\x01@\x01J\x03\x05\x03\x06R\x04hourR\x04userR\arequestX\x03b\x0erequest_window\"f\n" +
+	"\x06listed\x18\x03 \x01(\fR\x06listed:o\x9a\xb5\x18k\b\x02\x1a7to return the original result when a request is retried0\x01@\x01J\x03\x05\x03\x06R\x04hourR\x04userR\arequestX\x03b\x0erequest_window\"o\n" +
 	"\x06Origin\x12\x1a\n" +
-	"\brevision\x18\x01 \x01(\x06R\brevision:@\x9a\xb5\x18<\b\x03\x1a2to tell a log from an earlier one of the same name0\x03@\x01X\x01\"C\n" +
+	"\brevision\x18\x01 \x01(\x06R\brevision:I\x9a\xb5\x18E\b\x03\x1a;to distinguish a log from an earlier log with the same name0\x03@\x01X\x01\"\\\n" +
 	"\n" +
 	"OutboxHead\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number:\x1d\x9a\xb5\x18\x19\b\x04\x1a\x0fto number tells0\x03@\x01X\x01\"Z\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number:6\x9a\xb5\x182\b\x04\x1a(to number commands sent between entities0\x03@\x01X\x01\"u\n" +
 	"\rInboxPosition\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number:1\x9a\xb5\x18-\b\x05\x1a\x12to run a tell once0\x03@\x01J\x02\t\n" +
-	"R\x04fromR\x05againX\x01\"\xfb\x01\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number:L\x9a\xb5\x18H\b\x05\x1a-to deduplicate commands sent between entities0\x03@\x01J\x02\t\n" +
+	"R\x04fromR\x05againX\x01\"\xfd\x01\n" +
 	"\x06Outbox\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1f\n" +
@@ -1548,32 +1547,32 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06device\x18\x04 \x01(\tR\x06device\x12\x18\n" +
 	"\arequest\x18\x05 \x01(\fR\arequest\x12\x0e\n" +
 	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05again\x18\a \x01(\bR\x05again:L\x9a\xb5\x18H\b\x06\x1a!to deliver a command exactly once0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01j\x04user\"\xe0\x01\n" +
+	"\x05again\x18\a \x01(\bR\x05again:N\x9a\xb5\x18J\b\x06\x1a#to process each action exactly once0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01j\x04user\"\xf4\x01\n" +
 	"\n" +
 	"DeadLetter\x12#\n" +
 	"\x04tell\x18\x01 \x01(\v2\x0f.kith.v1.OutboxR\x04tell\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tparked_at\x18\x03 \x01(\x03R\bparkedAt:x\x9a\xb5\x18t\b\a\x1a,to let an operator replay what a bug stopped0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01b\x0fdead_letter_ttlj\ttell.userr\tparked_at\"\xc1\x01\n" +
+	"\tparked_at\x18\x03 \x01(\x03R\bparkedAt:\x8b\x01\x9a\xb5\x18\x86\x01\b\a\x1a>to let the operator retry actions that failed because of a bug0\x01@\x01J\x03\t\t\x06R\x04fromR\x02toR\x06numberX\x01b\x0fdead_letter_ttlj\ttell.userr\tparked_at\"\xbc\x01\n" +
 	"\x05Timer\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1f\n" +
 	"\vuser_number\x18\x03 \x01(\x04R\n" +
 	"userNumber\x12\x16\n" +
 	"\x06device\x18\x04 \x01(\tR\x06device\x12\x18\n" +
-	"\arequest\x18\x05 \x01(\fR\arequest:A\x9a\xb5\x18=\b\n" +
-	"\x1a\x1bto do something at its time0\x01@\x01J\x02\b\n" +
-	"R\x06methodR\x04nameX\x01j\x04user\"o\n" +
+	"\arequest\x18\x05 \x01(\fR\arequest:<\x9a\xb5\x188\b\n" +
+	"\x1a\x16to run scheduled tasks0\x01@\x01J\x02\b\n" +
+	"R\x06methodR\x04nameX\x01j\x04user\"l\n" +
 	"\n" +
-	"TimerIndex:a\x9a\xb5\x18]\b\v\x1a3to find what is due without looking at every entity0\x03@\x01J\x04\x06\t\b\n" +
-	"R\x02atR\x06entityR\x06methodR\x04nameX\x01\"\xa0\x01\n" +
+	"TimerIndex:^\x9a\xb5\x18Z\b\v\x1a0to find due timers without scanning every entity0\x03@\x01J\x04\x06\t\b\n" +
+	"R\x02atR\x06entityR\x06methodR\x04nameX\x01\"\xbc\x01\n" +
 	"\bLogFloor\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\x12\x14\n" +
 	"\x05heard\x18\x03 \x01(\x04R\x05heard\x12\x1a\n" +
-	"\bmessages\x18\x04 \x01(\x04R\bmessages:6\x9a\xb5\x182\b\f\x1a(to know who can recover what they missed0\x03@\x01X\x01\"\x8c\x01\n" +
+	"\bmessages\x18\x04 \x01(\x04R\bmessages:R\x9a\xb5\x18N\b\f\x1aDto determine whether a device can recover missed events from the log0\x03@\x01X\x01\"\x92\x01\n" +
 	"\fLogTimeBound\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x04R\athrough\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:R\x9a\xb5\x18N\b\r\x1aDto expire events on time although a wrong clock has dated them later0\x03@\x01X\x01\"\xe3\x02\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:X\x9a\xb5\x18T\b\r\x1aJto expire events on time even if a wrong clock gave them future timestamps0\x03@\x01X\x01\"\xd8\x02\n" +
 	"\n" +
 	"LastCommit\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x0e\n" +
@@ -1584,7 +1583,7 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06recall\x18\x06 \x01(\bR\x06recall\x127\n" +
 	"\tconsumers\x18\a \x03(\v2\x19.kith.v1.ConsumerProgressR\tconsumers\x12'\n" +
 	"\x0funtrusted_since\x18\b \x01(\x03R\x0euntrustedSince\x12%\n" +
-	"\x04lags\x18\t \x03(\v2\x11.kith.v1.ClockLagR\x04lags:A\x9a\xb5\x18=\b\b\x1a3to number commits and to notice a clock that jumped0\x03@\x01X\x01\"H\n" +
+	"\x04lags\x18\t \x03(\v2\x11.kith.v1.ClockLagR\x04lags:6\x9a\xb5\x182\b\b\x1a(to number commits and detect clock jumps0\x03@\x01X\x01\"H\n" +
 	"\bClockLag\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x0e\n" +
@@ -1594,22 +1593,22 @@ const file_actors_pb_kernel_proto_rawDesc = "" +
 	"\x06commit\x18\x02 \x01(\x04R\x06commit\x12\x12\n" +
 	"\x04read\x18\x03 \x01(\fR\x04read\x12\x19\n" +
 	"\bstuck_at\x18\x04 \x01(\x03R\astuckAt\x12\x14\n" +
-	"\x05begun\x18\x05 \x03(\rR\x05begun\"\xcd\x01\n" +
+	"\x05begun\x18\x05 \x03(\rR\x05begun\"\xcf\x01\n" +
 	"\aJournal\x12\x18\n" +
 	"\atenants\x18\x01 \x03(\rR\atenants\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\rR\x05kinds\x12\x1a\n" +
 	"\bentities\x18\x03 \x03(\x06R\bentities\x12\x12\n" +
 	"\x04seqs\x18\x04 \x03(\x04R\x04seqs\x12\x14\n" +
-	"\x05types\x18\x05 \x03(\rR\x05types:L\x9a\xb5\x18H\b\x0f\x1a3to tell other parts of the server what has happened0\x03@\x01J\x01\x06R\x06commitX\x01\"\xc5\x01\n" +
+	"\x05types\x18\x05 \x03(\rR\x05types:N\x9a\xb5\x18J\b\x0f\x1a5to pass committed events to other parts of the server0\x03@\x01J\x01\x06R\x06commitX\x01\"\xb6\x01\n" +
 	"\n" +
 	"Inspection\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1a\n" +
 	"\boperator\x18\x02 \x01(\tR\boperator\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05about\x18\x05 \x01(\tR\x05about:E\x9a\xb5\x18A\b\x1a\x1a4to show which operators have looked at people's data0\x03@\x01J\x01\x06X\x01\"t\n" +
+	"\x05about\x18\x05 \x01(\tR\x05about:6\x9a\xb5\x182\b\x1a\x1a%to audit operator access to user data0\x03@\x01J\x01\x06X\x01\"d\n" +
 	"\fClusterState\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\fR\x04text:P\x9a\xb5\x18L\b\x0e\x1a9to keep the copies of the store on several machines equal0\x03@\x01J\x01\bR\x04nameX\x01\"i\n" +
+	"\x04text\x18\x01 \x01(\fR\x04text:@\x9a\xb5\x18<\b\x0e\x1a)to keep a cluster’s replicas consistent0\x03@\x01J\x01\bR\x04nameX\x01\"i\n" +
 	"\fTenantNumber\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
 	"\x05swept\x18\x02 \x01(\x06R\x05swept:+\x9a\xb5\x18'\b\t\x1a\x12to keep keys short0\x03@\x01J\x01\bR\x06tenantX\x01\"\xb4\x01\n" +

@@ -21,13 +21,13 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A LivePoint is where somebody is.
+// A LivePoint is a user's position, with coordinates in degrees.
 type LivePoint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude     float64                `protobuf:"fixed64,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	AccuracyM     uint32                 `protobuf:"varint,3,opt,name=accuracy_m,json=accuracyM,proto3" json:"accuracy_m,omitempty"` // Up to 1,500; 0: not known.
-	Heading       uint32                 `protobuf:"varint,4,opt,name=heading,proto3" json:"heading,omitempty"`                      // Degrees clockwise from north, 1 to 360; 0: not known.
+	AccuracyM     uint32                 `protobuf:"varint,3,opt,name=accuracy_m,json=accuracyM,proto3" json:"accuracy_m,omitempty"` // The accuracy in meters, up to 1,500. Zero means unknown.
+	Heading       uint32                 `protobuf:"varint,4,opt,name=heading,proto3" json:"heading,omitempty"`                      // Degrees clockwise from north, 1 to 360. Zero means unknown.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -94,7 +94,7 @@ type StartLiveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // From 60 to max_seconds of Own.
+	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // How long to share, from 60 to the `max_seconds` returned by Live.Own.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -152,8 +152,8 @@ func (x *StartLiveRequest) GetSeconds() uint32 {
 
 type StartLiveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`     // Of the message.
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`     // The seq of the live location message.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When sharing ends, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -205,9 +205,11 @@ func (x *StartLiveResponse) GetUntil() int64 {
 type MoveLiveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Point          *LivePoint             `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"`
-	// Up to 100,000: tell both when another who shares a live location here comes so near (CameNear); 0: do not.
+	// The seq returned by Start.
+	Seq   uint64     `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Point *LivePoint `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"`
+	// The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
+	// it, both users receive CameNear. Zero turns the alert off.
 	NearM         uint32 `protobuf:"varint,4,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -495,12 +497,12 @@ type LiveItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Seq    uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Point  *LivePoint             `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"` // Up to a minute older than the last LiveMoved. Missing: there is none yet, or none for the caller.
-	At     int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`      // Of the point, in Unix milliseconds, like until.
+	Point  *LivePoint             `protobuf:"bytes,3,opt,name=point,proto3" json:"point,omitempty"` // Can lag LiveMoved by up to a minute. Unset if there is no position yet or the caller may not see it.
+	At     int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`      // When `point` was reported. This and `until` are in Unix milliseconds.
 	Until  int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
-	NearM  uint32                 `protobuf:"varint,6,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"` // Only of the caller's own.
-	// Only of the caller's own: their rule SEE_LIVE and their blocks leave out everybody else for whom it is. What the
-	// others have decided does not count.
+	NearM  uint32                 `protobuf:"varint,6,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"` // The proximity alert radius in meters. Set only for the caller's own live location.
+	// Whether the caller's SEE_LIVE rule and block list hide this live location from every recipient. The
+	// recipients' own settings are not considered. Set only for the caller's own live location.
 	Unseen        bool `protobuf:"varint,7,opt,name=unseen,proto3" json:"unseen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -624,7 +626,7 @@ func (*OwnLiveRequest) Descriptor() ([]byte, []int) {
 type OwnLiveResponse struct {
 	state         protoimpl.MessageState  `protogen:"open.v1"`
 	Live          []*OwnLiveResponse_Item `protobuf:"bytes,1,rep,name=live,proto3" json:"live,omitempty"`
-	MaxSeconds    uint32                  `protobuf:"varint,2,opt,name=max_seconds,json=maxSeconds,proto3" json:"max_seconds,omitempty"` // That Start accepts; 0: this server has no live locations.
+	MaxSeconds    uint32                  `protobuf:"varint,2,opt,name=max_seconds,json=maxSeconds,proto3" json:"max_seconds,omitempty"` // The longest duration that Start accepts. Zero if live locations are disabled.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -676,7 +678,7 @@ func (x *OwnLiveResponse) GetMaxSeconds() uint32 {
 type EndLiveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	IfOver        bool                   `protobuf:"varint,2,opt,name=if_over,json=ifOver,proto3" json:"if_over,omitempty"` // It is the timer, which may run early.
+	IfOver        bool                   `protobuf:"varint,2,opt,name=if_over,json=ifOver,proto3" json:"if_over,omitempty"` // Ends sharing only if it has expired. Set by the timer, which can fire early.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -853,7 +855,7 @@ type NoteLiveRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // 0: it has ended.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // Zero if sharing has ended.
 	Source         *LiveSource            `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1065,11 +1067,13 @@ func (x *LiveViewersResponse) GetUsers() []uint64 {
 	return nil
 }
 
-// A LiveSource is the device that says where somebody is. Two would flap.
+// A LiveSource identifies the device that reports a user's position. Only one is allowed, so that the
+// position does not jump between devices.
 type LiveSource struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Device string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
-	// Up to which second its tokens were dead when it began. If that changes, it was signed out.
+	// The device's token revocation time when sharing started, in Unix seconds. A change means that the
+	// device was signed out.
 	RevokedThrough int64 `protobuf:"varint,2,opt,name=revoked_through,json=revokedThrough,proto3" json:"revoked_through,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1119,7 +1123,7 @@ func (x *LiveSource) GetRevokedThrough() int64 {
 	return 0
 }
 
-// LiveMoved says where the author of a live location is.
+// LiveMoved carries a new position. It is sent to the members who may see the live location.
 type LiveMoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1172,12 +1176,12 @@ func (x *LiveMoved) GetPoint() *LivePoint {
 	return nil
 }
 
-// CameNear tells two people who share their live locations that they are as near as one of them has asked for. It is
-// sent once for each approach, and only if each may see the other. Another near_m begins no new approach, unless
-// they have come nearer since they were told.
+// CameNear is sent to two users who can see each other's live locations when they come within either
+// user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
+// users have moved closer since the last one.
 type CameNear struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of the one who has moved.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the live location that moved.
 	OtherSeq      uint64                 `protobuf:"varint,2,opt,name=other_seq,json=otherSeq,proto3" json:"other_seq,omitempty"`
 	Metres        uint32                 `protobuf:"varint,3,opt,name=metres,proto3" json:"metres,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1235,7 +1239,8 @@ func (x *CameNear) GetMetres() uint32 {
 	return 0
 }
 
-// LiveEnded says that a live location is over, and not why. Forget its point.
+// LiveEnded is sent to the members who can read a live location message when sharing ends. It gives no
+// reason. Clients should discard the last position.
 type LiveEnded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1280,7 +1285,8 @@ func (x *LiveEnded) GetSeq() uint64 {
 	return 0
 }
 
-// OwnLiveChanged says that a live location of the user has begun or ended. Own returns them.
+// OwnLiveChanged is sent to the user's devices when one of the user's live locations starts or ends. Call
+// Live.Own to get the current list.
 type OwnLiveChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1317,11 +1323,11 @@ func (*OwnLiveChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_live_live_proto_rawDescGZIP(), []int{24}
 }
 
-// A LiveShare is a live location that has not ended.
+// A LiveShare is an active live location.
 type LiveShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Point         *LivePoint             `protobuf:"bytes,1,opt,name=point,proto3" json:"point,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Of the point, in Unix milliseconds, like until.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // When `point` was reported. This and `until` are in Unix milliseconds.
 	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`
 	NearM         uint32                 `protobuf:"varint,4,opt,name=near_m,json=nearM,proto3" json:"near_m,omitempty"`
 	Source        *LiveSource            `protobuf:"bytes,5,opt,name=source,proto3" json:"source,omitempty"`
@@ -1402,11 +1408,11 @@ func (x *LiveShare) GetApproaches() []*LiveShare_Approach {
 	return nil
 }
 
-// An OwnLiveShare leads from the user to a live location of theirs.
+// An OwnLiveShare points from the user to one of their active live locations.
 type OwnLiveShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When sharing ends, in Unix milliseconds.
 	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1467,8 +1473,8 @@ type OwnLiveResponse_Item struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
-	Here           bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`   // This device says where they are.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // When sharing ends, in Unix milliseconds.
+	Here           bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`   // Whether the calling device is the one sharing the location.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1535,8 +1541,8 @@ func (x *OwnLiveResponse_Item) GetHere() bool {
 type LiveShare_Approach struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`         // When it was last found near, in Unix milliseconds.
-	Metres        uint32                 `protobuf:"varint,3,opt,name=metres,proto3" json:"metres,omitempty"` // How far away it was when both were told.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`         // When the two were last close, in Unix milliseconds.
+	Metres        uint32                 `protobuf:"varint,3,opt,name=metres,proto3" json:"metres,omitempty"` // The distance at the time of the alert.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1679,7 +1685,7 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\x06metres\x18\x03 \x01(\rR\x06metres:\v\x92\xb5\x18\a\b\xa1\x04\x10\x03\x18\x01\"*\n" +
 	"\tLiveEnded\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xa2\x04\x10\x03\x18\x01\"\x1d\n" +
-	"\x0eOwnLiveChanged:\v\x92\xb5\x18\a\b\xa3\x04\x10\x02\x18\x01\"\xb6\x03\n" +
+	"\x0eOwnLiveChanged:\v\x92\xb5\x18\a\b\xa3\x04\x10\x02\x18\x01\"\xa2\x03\n" +
 	"\tLiveShare\x12(\n" +
 	"\x05point\x18\x01 \x01(\v2\x12.kith.v1.LivePointR\x05point\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
@@ -1692,11 +1698,11 @@ const file_actors_feature_live_live_proto_rawDesc = "" +
 	"\bApproach\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06metres\x18\x03 \x01(\rR\x06metres:\x8b\x01\x9a\xb5\x18\x86\x01\b\xc0\x02\x1a^to show members who open the conversation where they were last, until their live location ends*\x17conversations/<id>/live0\x01@\x01J\x02\x01\x02X\x02\"\xce\x01\n" +
+	"\x06metres\x18\x03 \x01(\rR\x06metres:x\x9a\xb5\x18t\b\xc0\x02\x1aLto show chat members your latest position while you share your live location*\x17conversations/<id>/live0\x01@\x01J\x02\x01\x02X\x02\"\xe0\x01\n" +
 	"\fOwnLiveShare\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x03 \x01(\tR\x06device:~\x9a\xb5\x18z\b\xc1\x02\x1a_to show them where they share a live location, and to end it with their consent or their device*\x04live0\x01@\x01J\x01\x04X\x01r\x05until2\x88\x06\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device:\x8f\x01\x9a\xb5\x18\x8a\x01\b\xc1\x02\x1aoto list the chats where you share your live location, and to stop sharing when you withdraw consent or sign out*\x04live0\x01@\x01J\x01\x04X\x01r\x05until2\x88\x06\n" +
 	"\x04Live\x12Y\n" +
 	"\x05Start\x12\x19.kith.v1.StartLiveRequest\x1a\x1a.kith.v1.StartLiveResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12\\\n" +
 	"\x04Move\x12\x18.kith.v1.MoveLiveRequest\x1a\x19.kith.v1.MoveLiveResponse\"\x1f\x8a\xb5\x18\x1b\b\x02\x12\x0fconversation_id8\x88'@\x01\x88\x01\x01\x12\\\n" +

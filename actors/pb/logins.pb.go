@@ -29,9 +29,9 @@ const (
 	Ticket_PASSKEY         Ticket_Use = 2
 	Ticket_NEW_PASSKEY     Ticket_Use = 3
 	Ticket_PROVIDER        Ticket_Use = 4
-	Ticket_WAIT            Ticket_Use = 5 // Of the device that shows a link.
+	Ticket_WAIT            Ticket_Use = 5 // Held by the new device that displays a QR code.
 	Ticket_LINK            Ticket_Use = 6
-	Ticket_APPROVAL        Ticket_Use = 7 // Of the device that has read it.
+	Ticket_APPROVAL        Ticket_Use = 7 // Held by the signed-in device that scanned the QR code.
 	Ticket_SECOND          Ticket_Use = 8
 	Ticket_REFRESH         Ticket_Use = 9
 )
@@ -91,12 +91,12 @@ func (Ticket_Use) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// VerifiedProof is a proof that the gateway has found right.
+// VerifiedProof is a proof of a credential that the sign-in service has verified.
 type VerifiedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // Of the challenge. Each is used once.
-	WrongTries    uint32                 `protobuf:"varint,3,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // That came before it.
+	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                  // The challenge's ID, which can be used only once.
+	WrongTries    uint32                 `protobuf:"varint,3,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // The number of failed attempts before this proof.
 	NewSimCard    bool                   `protobuf:"varint,4,opt,name=new_sim_card,json=newSimCard,proto3" json:"new_sim_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -160,17 +160,17 @@ func (x *VerifiedProof) GetNewSimCard() bool {
 	return false
 }
 
-// A Ticket is what the gateway gives to a client to get it back later: a challenge, a link or a
-// refresh token. It is encrypted, and stored nowhere.
+// A Ticket is encrypted state that a client returns to the server later, such as a challenge, a QR link or
+// a refresh token. The server does not store it.
 type Ticket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Use           Ticket_Use             `protobuf:"varint,1,opt,name=use,proto3,enum=kith.v1.Ticket_Use" json:"use,omitempty"`
-	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // The only one that may use it.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`  // Unix seconds.
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // The only device that may redeem the ticket.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`  // When the ticket expires, in Unix seconds.
 	Proves        *VerifiedProof         `protobuf:"bytes,4,opt,name=proves,proto3" json:"proves,omitempty"`
 	UserId        string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,6,opt,name=rotations,proto3" json:"rotations,omitempty"`
-	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"` // They depend on the use.
+	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"` // Extra data, whose meaning depends on `use`.
 	LongCode      bool                   `protobuf:"varint,8,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -267,7 +267,7 @@ type BeginAttemptRequest struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Id            uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`
 	Method        Credential_Method      `protobuf:"varint,3,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
-	Known         bool                   `protobuf:"varint,4,opt,name=known,proto3" json:"known,omitempty"` // The device has signed in to this name's account before.
+	Known         bool                   `protobuf:"varint,4,opt,name=known,proto3" json:"known,omitempty"` // True if the device has signed in to this account before.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -333,8 +333,8 @@ func (x *BeginAttemptRequest) GetKnown() bool {
 type BeginAttemptResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	RetryIn uint32                 `protobuf:"varint,1,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`
-	// The short codes of the day are used up. This is the id of a long one: that of the request, or of an
-	// earlier one, whose code was sent already.
+	// The ID of the long code to use if the daily limit of short codes is reached. If it differs from the
+	// request's ID, that code was already sent.
 	LongId        uint64 `protobuf:"fixed64,2,opt,name=long_id,json=longId,proto3" json:"long_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -446,8 +446,8 @@ func (x *TryCodeRequest) GetRight() bool {
 
 type TryCodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	WrongTries    uint32                 `protobuf:"varint,1,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // At all codes of the name.
-	First         bool                   `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`                             // The code was right for the first time.
+	WrongTries    uint32                 `protobuf:"varint,1,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"` // The total wrong guesses across this login name's recent codes.
+	First         bool                   `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`                             // True the first time that the code is entered correctly.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -640,8 +640,9 @@ type NameHolderResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	UserId      string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reserved    bool                   `protobuf:"varint,2,opt,name=reserved,proto3" json:"reserved,omitempty"`
-	BarredUntil int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"` // Unix milliseconds; 0: it is not barred.
-	// The accounts that it has left lately, in the order in which they got it. It may be back in one of them.
+	BarredUntil int64                  `protobuf:"varint,3,opt,name=barred_until,json=barredUntil,proto3" json:"barred_until,omitempty"` // Unix milliseconds. Zero if the login name is not barred.
+	// The users who recently lost this login name, in the order in which they first added it. One of them
+	// may have added it again since.
 	FormerUserIds []string `protobuf:"bytes,4,rep,name=former_user_ids,json=formerUserIds,proto3" json:"former_user_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -708,8 +709,8 @@ func (x *NameHolderResponse) GetFormerUserIds() []string {
 type ClaimLoginNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // The user who loses it.
-	Reserve       bool                   `protobuf:"varint,3,opt,name=reserve,proto3" json:"reserve,omitempty"`  // The account does not exist yet.
+	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // The user from whom the login name may be taken.
+	Reserve       bool                   `protobuf:"varint,3,opt,name=reserve,proto3" json:"reserve,omitempty"`  // Reserves the login name for an account that does not exist yet.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -900,7 +901,7 @@ func (*ReleaseNameResponse) Descriptor() ([]byte, []int) {
 type SetFormerHolderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds; 0: it cannot any more.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // The recovery deadline, in Unix milliseconds. Zero deletes the entry.
 	AddedAt       int64                  `protobuf:"varint,3,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // As in FormerHolder.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1112,13 +1113,13 @@ func (*GetLoginStateRequest) Descriptor() ([]byte, []int) {
 type GetLoginStateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credentials   []*Credential          `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
-	Known         bool                   `protobuf:"varint,2,opt,name=known,proto3" json:"known,omitempty"`     // The device.
-	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // The account.
-	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // Or it was erased lately.
+	Known         bool                   `protobuf:"varint,2,opt,name=known,proto3" json:"known,omitempty"`     // True if the caller's device has authenticated to this account before.
+	Dormant       bool                   `protobuf:"varint,3,opt,name=dormant,proto3" json:"dormant,omitempty"` // True if the account has been unused for `number_trusted_for`.
+	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // True if the account exists or was recently erased.
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
-	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // If it is still the anchor.
+	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // A removed credential that can still recover the account.
 	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
-	Urgent        bool                   `protobuf:"varint,8,opt,name=urgent,proto3" json:"urgent,omitempty"`                  // The week of a new second password, a new number or a reset is running.
+	Urgent        bool                   `protobuf:"varint,8,opt,name=urgent,proto3" json:"urgent,omitempty"`                  // True while a new second password, a number change or a reset can still be undone.
 	Username      string                 `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1309,8 +1310,8 @@ type SignInDeviceRequest struct {
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
 	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
-	Reclaim       bool                   `protobuf:"varint,11,opt,name=reclaim,proto3" json:"reclaim,omitempty"`  // The first credential may then be a former one.
-	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // With reclaim, as in ClaimLoginNameRequest.
+	Reclaim       bool                   `protobuf:"varint,11,opt,name=reclaim,proto3" json:"reclaim,omitempty"`  // Requests account recovery, for which `first` may be a former credential.
+	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // As in ClaimLoginNameRequest. Set only with `reclaim`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1429,10 +1430,10 @@ func (x *SignInDeviceRequest) GetReplaces() string {
 	return ""
 }
 
-// A Region is roughly where a network is.
+// A Region is the approximate location of an IP address.
 type Region struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Latitude      int64                  `protobuf:"varint,1,opt,name=latitude,proto3" json:"latitude,omitempty"` // Whole degrees, like the longitude.
+	Latitude      int64                  `protobuf:"varint,1,opt,name=latitude,proto3" json:"latitude,omitempty"` // Latitude and longitude are in whole degrees.
 	Longitude     int64                  `protobuf:"varint,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	RadiusKm      uint32                 `protobuf:"varint,3,opt,name=radius_km,json=radiusKm,proto3" json:"radius_km,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1492,7 +1493,7 @@ func (x *Region) GetRadiusKm() uint32 {
 
 type SignInDeviceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // Of the access token, in Unix milliseconds; 0: the proofs are not enough.
+	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // The access token's issue time, in Unix milliseconds. Zero if more proof is required.
 	Created       bool                   `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"`
 	SecondFactor  *SecondFactor          `protobuf:"bytes,3,opt,name=second_factor,json=secondFactor,proto3" json:"second_factor,omitempty"`
 	Dormant       bool                   `protobuf:"varint,4,opt,name=dormant,proto3" json:"dormant,omitempty"`
@@ -1563,7 +1564,7 @@ type RotateRequest struct {
 	Login         uint64                 `protobuf:"fixed64,1,opt,name=login,proto3" json:"login,omitempty"`
 	Rotations     uint64                 `protobuf:"varint,2,opt,name=rotations,proto3" json:"rotations,omitempty"`
 	Request       uint64                 `protobuf:"fixed64,3,opt,name=request,proto3" json:"request,omitempty"`    // A hash of the request id.
-	Elsewhere     bool                   `protobuf:"varint,4,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"` // Another device has sent the token.
+	Elsewhere     bool                   `protobuf:"varint,4,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"` // True if the token was sent by a device other than the one it was issued to.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1628,7 +1629,7 @@ func (x *RotateRequest) GetElsewhere() bool {
 
 type RotateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // As in SignInDeviceResponse; 0: the device was signed out just now.
+	IssuedAt      int64                  `protobuf:"varint,1,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"` // The access token's issue time, in Unix milliseconds. Zero if token reuse signed the device out.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1762,7 +1763,7 @@ type StoreCredentialRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proved        *VerifiedProof         `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
 	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`                        // As in ClaimLoginNameRequest.
-	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`                         // The caller has shown the secret of their device, and not only its token.
+	Present       bool                   `protobuf:"varint,3,opt,name=present,proto3" json:"present,omitempty"`                         // True if the caller sent the installation secret as well as an access token.
 	NumberLost    bool                   `protobuf:"varint,4,opt,name=number_lost,json=numberLost,proto3" json:"number_lost,omitempty"` // As in AddCredentialRequest.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1944,7 +1945,7 @@ func (*LoginNameLostResponse) Descriptor() ([]byte, []int) {
 
 type MayRenameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Drops         string                 `protobuf:"bytes,1,opt,name=drops,proto3" json:"drops,omitempty"` // The username that they give up; empty: they take another one.
+	Drops         string                 `protobuf:"bytes,1,opt,name=drops,proto3" json:"drops,omitempty"` // The username being removed. Empty when claiming a new one.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2582,7 +2583,7 @@ func (*RejectReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
 }
 
-// Attempts are the latest attempts to sign in with a name, whether it has an account or not.
+// Attempts records the recent sign-in attempts for a login name, whether or not it has an account.
 type Attempts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempts      []*Attempts_Attempt    `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
@@ -2635,11 +2636,11 @@ func (x *Attempts) GetUntil() int64 {
 	return 0
 }
 
-// A CredentialHolder is the user to whom a name leads.
+// A CredentialHolder maps a login name to its user.
 type CredentialHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	ReservedUntil int64                  `protobuf:"varint,2,opt,name=reserved_until,json=reservedUntil,proto3" json:"reserved_until,omitempty"` // While their account is being created, in Unix milliseconds.
+	ReservedUntil int64                  `protobuf:"varint,2,opt,name=reserved_until,json=reservedUntil,proto3" json:"reserved_until,omitempty"` // During sign-up, when the reservation expires, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2688,13 +2689,13 @@ func (x *CredentialHolder) GetReservedUntil() int64 {
 	return 0
 }
 
-// A FormerHolder is a user whose account a name can bring back. It is independent of who has the name now,
-// because a thief can open another account with it.
+// A FormerHolder is a user whose account this login name can still recover. It is kept even if the name
+// has a new owner, because an attacker could create another account with it.
 type FormerHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                    // Unix milliseconds.
-	AddedAt       int64                  `protobuf:"varint,3,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the name first came to their account.
+	AddedAt       int64                  `protobuf:"varint,3,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the login name was first added to that account, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2750,11 +2751,12 @@ func (x *FormerHolder) GetAddedAt() int64 {
 	return 0
 }
 
-// A BarredName was that of an account whose user was suspended, frozen or too young. It does not say of which.
+// A BarredName marks a login name that belonged to a suspended, frozen or underage user. It does not
+// identify the user.
 type BarredName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When it ends, if that is earlier than for a suspension, in Unix milliseconds; else 0.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When a freeze or underage lockout ends, in Unix milliseconds. Zero for a suspension.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2803,21 +2805,21 @@ func (x *BarredName) GetUntil() int64 {
 	return 0
 }
 
-// A KnownDevice has signed in to this account before.
+// A KnownDevice is a device that has signed in to this account before.
 type KnownDevice struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Network           string                 `protobuf:"bytes,1,opt,name=network,proto3" json:"network,omitempty"`
-	UsedAt            int64                  `protobuf:"varint,2,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // Unix milliseconds, like the others.
+	UsedAt            int64                  `protobuf:"varint,2,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // All times in this row are Unix milliseconds.
 	ConfirmedAt       int64                  `protobuf:"varint,3,opt,name=confirmed_at,json=confirmedAt,proto3" json:"confirmed_at,omitempty"`
 	TrustedAt         int64                  `protobuf:"varint,4,opt,name=trusted_at,json=trustedAt,proto3" json:"trusted_at,omitempty"` // As in ListCredentialsResponse.
-	Unusual           *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // Until another device recognizes it.
+	Unusual           *SecurityEntry         `protobuf:"bytes,5,opt,name=unusual,proto3" json:"unusual,omitempty"`                       // The unusual sign-in. Cleared when another device recognizes it.
 	AddedAt           int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
-	ApprovedBy        string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`                          // The device that has read its QR code, and needs no warning.
-	Region            *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                                                    // Of its last sign-in,
-	SeenAt            int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`                                     // which was at this time.
-	Reminder          *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                                               // Its first sign-in, until the owner has accepted it some hours later.
-	AcceptedBy        []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"`                         // Devices that have, but are in doubt themselves.
-	NumberConfirmedAt int64                  `protobuf:"varint,12,opt,name=number_confirmed_at,json=numberConfirmedAt,proto3" json:"number_confirmed_at,omitempty"` // When it has last had a code for the phone number.
+	ApprovedBy        string                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`                          // The device that scanned this one's QR code, and so gets no warning.
+	Region            *Region                `protobuf:"bytes,8,opt,name=region,proto3" json:"region,omitempty"`                                                    // The location of the last sign-in.
+	SeenAt            int64                  `protobuf:"varint,9,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`                                     // The time of the last sign-in.
+	Reminder          *SecurityEntry         `protobuf:"bytes,10,opt,name=reminder,proto3" json:"reminder,omitempty"`                                               // The first sign-in. Cleared when the owner confirms it in the follow-up reminder.
+	AcceptedBy        []string               `protobuf:"bytes,11,rep,name=accepted_by,json=acceptedBy,proto3" json:"accepted_by,omitempty"`                         // Devices that confirmed the reminder but are not yet confirmed themselves.
+	NumberConfirmedAt int64                  `protobuf:"varint,12,opt,name=number_confirmed_at,json=numberConfirmedAt,proto3" json:"number_confirmed_at,omitempty"` // When this device last verified the account's phone number.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2936,13 +2938,13 @@ func (x *KnownDevice) GetNumberConfirmedAt() int64 {
 	return 0
 }
 
-// A Reclaim waits, because the device that has asked for it has to.
+// A Reclaim is an account recovery that is delayed because the requesting device is not yet trusted.
 type Reclaim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // The anchor.
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                // The end of the wait, in Unix milliseconds.
-	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`         // That stays signed in.
-	Unlocks       bool                   `protobuf:"varint,4,opt,name=unlocks,proto3" json:"unlocks,omitempty"`      // The second password was new, and goes, too.
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // The recovery credential.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                // When the recovery completes, in Unix milliseconds.
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`         // The requesting device, which stays signed in.
+	Unlocks       bool                   `protobuf:"varint,4,opt,name=unlocks,proto3" json:"unlocks,omitempty"`      // True if the recovery also removes a recently added second password.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3005,11 +3007,11 @@ func (x *Reclaim) GetUnlocks() bool {
 	return false
 }
 
-// A UsedProof cannot be used again.
+// A UsedProof records a consumed proof, to prevent replay.
 type UsedProof struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"`  // Unix milliseconds.
-	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // That has used it, if it was trusted; otherwise a hash of the credential.
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // The rate limit key: the device ID if it is trusted, and otherwise a hash of the credential.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3058,13 +3060,13 @@ func (x *UsedProof) GetDevice() string {
 	return ""
 }
 
-// A FormerName is an anchor that was replaced or removed. Its key is the id of the credential.
+// A FormerName is a recovery credential that was replaced or removed. The row key is the credential's ID.
 type FormerName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // Unix milliseconds, like the others.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                 // It can undo the change.
-	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`  // The device.
+	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"` // When the credential was removed, in Unix milliseconds.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                 // The deadline for account recovery, in Unix milliseconds.
+	LeftBy        string                 `protobuf:"bytes,6,opt,name=left_by,json=leftBy,proto3" json:"left_by,omitempty"`  // The device that removed the credential.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3127,10 +3129,10 @@ func (x *FormerName) GetLeftBy() string {
 	return ""
 }
 
-// A NewNumber replaces the user's phone number after a wait, because there was no code for the old one.
+// A NewNumber is a phone number change that is delayed because the old number was not verified.
 type NewNumber struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // added_at is the end of the wait, and added_by the device that has asked.
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"` // added_at is when the change takes effect, and added_by is the requesting device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3175,7 +3177,7 @@ func (x *NewNumber) GetCredential() *Credential {
 type Attempts_Attempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
-	Device        uint64                 `protobuf:"fixed64,2,opt,name=device,proto3" json:"device,omitempty"` // A keyed hash, which differs for each name.
+	Device        uint64                 `protobuf:"fixed64,2,opt,name=device,proto3" json:"device,omitempty"` // A keyed hash of the device ID and the login name.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`          // Unix milliseconds.
 	Known         bool                   `protobuf:"varint,4,opt,name=known,proto3" json:"known,omitempty"`
 	WrongTries    uint32                 `protobuf:"varint,5,opt,name=wrong_tries,json=wrongTries,proto3" json:"wrong_tries,omitempty"`
@@ -3428,7 +3430,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x15FinishReclaimResponse\"F\n" +
 	"\x14RejectReclaimRequest\x12.\n" +
 	"\x06proved\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proved\"\x17\n" +
-	"\x15RejectReclaimResponse\"\xd3\x02\n" +
+	"\x15RejectReclaimResponse\"\xd1\x02\n" +
 	"\bAttempts\x125\n" +
 	"\battempts\x18\x01 \x03(\v2\x19.kith.v1.Attempts.AttemptR\battempts\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x1a\xb1\x01\n" +
@@ -3440,18 +3442,18 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\vwrong_tries\x18\x05 \x01(\rR\n" +
 	"wrongTries\x12\x1a\n" +
 	"\banswered\x18\x06 \x01(\bR\banswered\x12\x1b\n" +
-	"\tlong_code\x18\a \x01(\bR\blongCode:F\x9a\xb5\x18B\b\x92\x02\x1a0to keep people from guessing codes and passwords0\x03@\x01X\x01r\x05until\"\xa3\x01\n" +
+	"\tlong_code\x18\a \x01(\bR\blongCode:D\x9a\xb5\x18@\b\x92\x02\x1a.to limit attempts to guess codes and passwords0\x03@\x01X\x01r\x05until\"\xa1\x01\n" +
 	"\x10CredentialHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:O\x9a\xb5\x18K\b\x93\x02\x1a'to find their account when they sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x9a\x01\n" +
+	"\x0ereserved_until\x18\x02 \x01(\x03R\rreservedUntil:M\x9a\xb5\x18I\b\x93\x02\x1a%to find your account when you sign in0\x01@\x01X\x01j\auser_idr\x0ereserved_until\"\x98\x01\n" +
 	"\fFormerHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x19\n" +
-	"\badded_at\x18\x03 \x01(\x03R\aaddedAt:@\x9a\xb5\x18<\b\x9a\x02\x1a'to find their account when they sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\x9a\x01\n" +
+	"\badded_at\x18\x03 \x01(\x03R\aaddedAt:>\x9a\xb5\x18:\b\x9a\x02\x1a%to find your account when you sign in0\x01@\x01J\x01\x03X\x01r\x05until\"\x90\x01\n" +
 	"\n" +
 	"BarredName\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:f\x9a\xb5\x18b\b\x96\x02\x1a<to keep suspended people from coming back with a new account0\x03@\x01X\x01b\x15erased_suspension_ttlr\x02at\"\xab\x04\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\\\x9a\xb5\x18X\b\x96\x02\x1a2to stop suspended users from creating new accounts0\x03@\x01X\x01b\x15erased_suspension_ttlr\x02at\"\xb2\x04\n" +
 	"\vKnownDevice\x12\x18\n" +
 	"\anetwork\x18\x01 \x01(\tR\anetwork\x12\x17\n" +
 	"\aused_at\x18\x02 \x01(\x03R\x06usedAt\x12!\n" +
@@ -3468,18 +3470,18 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\v2\x16.kith.v1.SecurityEntryR\breminder\x12%\n" +
 	"\vaccepted_by\x18\v \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"acceptedBy\x12.\n" +
-	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:f\x9a\xb5\x18b\b\x94\x02\x1a-to notice when somebody else signs in as them*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
-	"device_ttlr\aused_at\"\xf0\x01\n" +
+	"\x13number_confirmed_at\x18\f \x01(\x03R\x11numberConfirmedAt:m\x9a\xb5\x18i\b\x94\x02\x1a4to detect when someone else signs in to your account*\bsecurity0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	"device_ttlr\aused_at\"\xe5\x01\n" +
 	"\aReclaim\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
 	"credential\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
 	"\x06device\x18\x03 \x01(\tB\x04\xb0\xb5\x18\x01R\x06device\x12\x18\n" +
-	"\aunlocks\x18\x04 \x01(\bR\aunlocks:h\x9a\xb5\x18d\b\x9b\x02\x1aOto give them their account back although somebody else has one of their devices*\bsecurity0\x01@\x01X\x01\"\x84\x01\n" +
+	"\aunlocks\x18\x04 \x01(\bR\aunlocks:]\x9a\xb5\x18Y\b\x9b\x02\x1aDto recover your account even if someone else has one of your devices*\bsecurity0\x01@\x01X\x01\"\x85\x01\n" +
 	"\tUsedProof\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device:I\x9a\xb5\x18E\b\x95\x02\x1a0to accept each code and each signature only once0\x01@\x01J\x01\x06X\x01r\x05until\"\x9a\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device:J\x9a\xb5\x18F\b\x95\x02\x1a1to prevent codes and signatures from being reused0\x01@\x01J\x01\x06X\x01r\x05until\"\x90\x02\n" +
 	"\n" +
 	"FormerName\x123\n" +
 	"\n" +
@@ -3487,11 +3489,11 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"credential\x12\x17\n" +
 	"\aleft_at\x18\x02 \x01(\x03R\x06leftAt\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\x12\x1d\n" +
-	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:w\x9a\xb5\x18s\b\x99\x02\x1aTto give them their account back if somebody else has changed their address or number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05J\x04\b\x05\x10\x06J\x04\b\a\x10\b\"\x9e\x01\n" +
+	"\aleft_by\x18\x06 \x01(\tB\x04\xb0\xb5\x18\x01R\x06leftBy:m\x9a\xb5\x18i\b\x99\x02\x1aJto recover your account if someone else changes your email or phone number*\bsecurity0\x01@\x01J\x01\x06X\x01r\x05untilJ\x04\b\x04\x10\x05J\x04\b\x05\x10\x06J\x04\b\a\x10\b\"\x9e\x01\n" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change their phone number after they have lost the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe2\x0f\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe2\x0f\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +

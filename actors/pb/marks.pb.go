@@ -25,10 +25,10 @@ type Mark int32
 
 const (
 	Mark_MARK_UNSPECIFIED Mark = 0 // No mark.
-	Mark_VERIFIED         Mark = 1 // The operator has checked who this person is.
-	Mark_STAFF            Mark = 2 // They work for the operator.
-	Mark_SCAM             Mark = 3 // They have tried to cheat others.
-	Mark_FAKE             Mark = 4 // They pretend to be somebody else.
+	Mark_VERIFIED         Mark = 1 // The operator has verified the user's identity.
+	Mark_STAFF            Mark = 2 // The user works for the operator.
+	Mark_SCAM             Mark = 3 // The user has tried to defraud others.
+	Mark_FAKE             Mark = 4 // The user is impersonating someone.
 )
 
 // Enum value maps for Mark.
@@ -77,10 +77,11 @@ func (Mark) EnumDescriptor() ([]byte, []int) {
 }
 
 type SetMarkRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Mark          Mark                   `protobuf:"varint,2,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"` // Replaces the previous one. MARK_UNSPECIFIED removes it.
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Mark   Mark                   `protobuf:"varint,2,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"` // The new mark. MARK_UNSPECIFIED removes the current one.
+	// Why the mark is being changed. It is not shown to other users.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -180,7 +181,7 @@ func (x *SetMarkResponse) GetBefore() Mark {
 	return Mark_MARK_UNSPECIFIED
 }
 
-// MarkChanged tells the user's devices that their mark has changed. They get it with People.Get.
+// MarkChanged is sent to a user's devices when their mark changes. Call People.Get for the new value.
 type MarkChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -217,11 +218,11 @@ func (*MarkChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_marks_marks_proto_rawDescGZIP(), []int{2}
 }
 
-// A PersonMark contains the mark of the user. It stays after the mark was removed, to say why.
+// A PersonMark stores the user's mark. The row is kept after the mark is removed, to record the reason.
 type PersonMark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Mark          Mark                   `protobuf:"varint,1,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Of the last change. Others do not see it.
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // The reason for the last change. It is not shown to other users.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`        // Time of the last change, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -289,12 +290,12 @@ const file_actors_feature_marks_marks_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"8\n" +
 	"\x0fSetMarkResponse\x12%\n" +
 	"\x06before\x18\x01 \x01(\x0e2\r.kith.v1.MarkR\x06before\"\x1a\n" +
-	"\vMarkChanged:\v\x92\xb5\x18\a\b\x98\x03\x10\x02\x18\x01\"\x90\x01\n" +
+	"\vMarkChanged:\v\x92\xb5\x18\a\b\x98\x03\x10\x02\x18\x01\"\x97\x01\n" +
 	"\n" +
 	"PersonMark\x12!\n" +
 	"\x04mark\x18\x01 \x01(\x0e2\r.kith.v1.MarkR\x04mark\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:7\x9a\xb5\x183\b\xf8\x01\x1a\"to tell others whom they can trust*\x04mark0\x01@\x01X\x01*I\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:>\x9a\xb5\x18:\b\xf8\x01\x1a)to help people recognize trusted accounts*\x04mark0\x01@\x01X\x01*I\n" +
 	"\x04Mark\x12\x14\n" +
 	"\x10MARK_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bVERIFIED\x10\x01\x12\t\n" +

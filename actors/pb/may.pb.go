@@ -21,31 +21,34 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A PrivacyAction is something that others see of a person, or do with them. The name and the username
-// are always visible, because others could not tell people apart without them.
+// A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
+// usernames are always visible, so that users can be told apart.
 type PrivacyAction int32
 
 const (
 	PrivacyAction_PRIVACY_ACTION_UNSPECIFIED PrivacyAction = 0
-	PrivacyAction_SEE_PROFILE                PrivacyAction = 1 // The image, and the bio unless SEE_BIO says otherwise.
-	PrivacyAction_SEE_PRESENCE               PrivacyAction = 2 // Whether they are online, when they were last seen, and their status.
-	PrivacyAction_SEND_MESSAGE               PrivacyAction = 3 // Write to them. People who may not can send a request instead.
-	PrivacyAction_INVITE                     PrivacyAction = 4 // Add them to groups and channels. People who may not can send an invitation.
-	PrivacyAction_CREDIT                     PrivacyAction = 5 // Be told who wrote a message that somebody else has forwarded.
-	// Find them by their phone number. For this act, people whose phone number is in the person's
-	// address book are contacts, too.
+	PrivacyAction_SEE_PROFILE                PrivacyAction = 1 // See the profile photo, and the bio unless SEE_BIO is set.
+	PrivacyAction_SEE_PRESENCE               PrivacyAction = 2 // See the user's online state, last-seen time and status.
+	PrivacyAction_SEND_MESSAGE               PrivacyAction = 3 // Message the user without a message request.
+	PrivacyAction_INVITE                     PrivacyAction = 4 // Add the user to groups and channels without an invitation.
+	PrivacyAction_CREDIT                     PrivacyAction = 5 // Name the user as the author when forwarding their messages.
+	// Find the user by phone number. For this action, anyone whose number is in the user's address book
+	// counts as a contact.
 	PrivacyAction_FIND_BY_NUMBER PrivacyAction = 6
 	PrivacyAction_SEE_GENDER     PrivacyAction = 7
-	PrivacyAction_FOLLOW         PrivacyAction = 8  // Follow their page at once. People who may not can send a request instead.
-	PrivacyAction_SEE_FOLLOWS    PrivacyAction = 9  // Who follows them, whom they follow, and how many these are.
-	PrivacyAction_SEE_BIO        PrivacyAction = 10 // Until an audience is chosen, those of SEE_PROFILE and its exceptions apply.
-	PrivacyAction_SEE_NUMBER     PrivacyAction = 11 // The phone number, if they have put it into their profile.
-	// The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
-	// those with a direct conversation count. Whom they leave out, they do not see either.
+	PrivacyAction_FOLLOW         PrivacyAction = 8  // Follow the user's page without a follow request.
+	PrivacyAction_SEE_FOLLOWS    PrivacyAction = 9  // See the user's follower and following lists, and their counts.
+	PrivacyAction_SEE_BIO        PrivacyAction = 10 // See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply.
+	PrivacyAction_SEE_NUMBER     PrivacyAction = 11 // See the phone number, if the user added it to their profile.
+	// See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
+	// conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
+	// exclude.
 	PrivacyAction_SEE_NEARBY PrivacyAction = 12
-	// Where they are, while they share a live location in a conversation. All of its members count as acquainted.
+	// See the live location that the user shares in a conversation. All members of that conversation count
+	// as acquainted.
 	PrivacyAction_SEE_LIVE PrivacyAction = 13
-	// Show their messages, and their first name, to an assistant, a translator or a transcriber. People who may not get answers without them.
+	// Send the user's messages and first name to an assistant, translator or transcriber. If this is denied,
+	// assistants answer without the user's messages.
 	PrivacyAction_SHOW_TO_ASSISTANT PrivacyAction = 14
 )
 
@@ -114,16 +117,19 @@ func (PrivacyAction) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_may_proto_rawDescGZIP(), []int{0}
 }
 
-// An Audience is a set of people. Each one contains those with larger numbers.
+// An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
+// it.
 type Audience int32
 
 const (
-	Audience_AUDIENCE_UNSPECIFIED Audience = 0 // The default of the act.
+	Audience_AUDIENCE_UNSPECIFIED Audience = 0 // Use the action's default.
 	Audience_EVERYBODY            Audience = 1
-	Audience_ACQUAINTED           Audience = 2 // Also people with whom the person shares a conversation that both can see, and in which the person takes part, but not an open tribe.
-	Audience_CONTACTS             Audience = 3 // Also people whom the person has saved as contacts.
-	Audience_FRIENDS              Audience = 4
-	Audience_NOBODY               Audience = 5
+	// Contacts, friends, and members of conversations in which the user participates and members can see
+	// each other. Open tribes do not count.
+	Audience_ACQUAINTED Audience = 2
+	Audience_CONTACTS   Audience = 3 // Saved contacts and friends.
+	Audience_FRIENDS    Audience = 4
+	Audience_NOBODY     Audience = 5
 )
 
 // Enum value maps for Audience.
@@ -173,17 +179,17 @@ func (Audience) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_may_proto_rawDescGZIP(), []int{1}
 }
 
-// A Reason is the rule that has decided whether somebody may do something.
+// A Reason identifies the rule behind a privacy decision.
 type Reason int32
 
 const (
 	Reason_REASON_UNSPECIFIED Reason = 0
-	Reason_SELF               Reason = 1 // It is the person themselves.
-	Reason_BLOCKED            Reason = 2 // The person has blocked them.
-	Reason_EXCEPTION          Reason = 3 // The person has made an exception for them.
-	Reason_RULE               Reason = 4 // The audience that the person has chosen, or the default.
-	Reason_MINOR              Reason = 5 // The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them.
-	Reason_WAVED              Reason = 6 // The two have met, and both have waved.
+	Reason_SELF               Reason = 1 // The requester is the user.
+	Reason_BLOCKED            Reason = 2 // The user has blocked the requester.
+	Reason_EXCEPTION          Reason = 3 // The user has an exception for the requester.
+	Reason_RULE               Reason = 4 // The user's chosen audience, or the default, applies.
+	Reason_MINOR              Reason = 5 // The user is a minor, and either the audience is limited by age or the requester posed as a minor.
+	Reason_WAVED              Reason = 6 // The two users crossed paths and waved at each other.
 )
 
 // Enum value maps for Reason.
@@ -235,11 +241,11 @@ func (Reason) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_may_proto_rawDescGZIP(), []int{2}
 }
 
-// A PrivacyRule contains the audience that a person has chosen for an act.
+// A PrivacyRule stores the audience that a user chose for an action.
 type PrivacyRule struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Audience      Audience               `protobuf:"varint,1,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"`
-	Exceptions    uint32                 `protobuf:"varint,2,opt,name=exceptions,proto3" json:"exceptions,omitempty"` // Number of exceptions for this act.
+	Exceptions    uint32                 `protobuf:"varint,2,opt,name=exceptions,proto3" json:"exceptions,omitempty"` // The number of exceptions for this action.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -288,7 +294,7 @@ func (x *PrivacyRule) GetExceptions() uint32 {
 	return 0
 }
 
-// A PrivacyException allows or refuses an act to one person, whatever the audience is.
+// A PrivacyException allows or denies an action to one user, overriding the audience.
 type PrivacyException struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -341,7 +347,7 @@ func (x *PrivacyException) GetAllowed() bool {
 	return false
 }
 
-// A BlockedPerson is somebody whom the user has blocked.
+// A BlockedPerson is an entry in the user's block list.
 type BlockedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -394,14 +400,14 @@ func (x *BlockedPerson) GetAt() int64 {
 	return 0
 }
 
-// A Friend is somebody who has agreed to be a friend of the user. Both have a row.
+// A Friend records a mutual friendship. Each of the two users stores a row.
 type Friend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Starred       bool                   `protobuf:"varint,3,opt,name=starred,proto3" json:"starred,omitempty"`
 	Tags          []string               `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty"`                    // Sorted.
-	ByRule        bool                   `protobuf:"varint,5,opt,name=by_rule,json=byRule,proto3" json:"by_rule,omitempty"` // The user has neither asked nor accepted them: their rules have let them in.
+	ByRule        bool                   `protobuf:"varint,5,opt,name=by_rule,json=byRule,proto3" json:"by_rule,omitempty"` // Whether the user's privacy rules accepted the friend request automatically.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -471,16 +477,15 @@ func (x *Friend) GetByRule() bool {
 	return false
 }
 
-// A SavedContact is somebody whom the user knows, with the name that the user gave them. Only
-// the user sees this name.
+// A SavedContact is an entry in the user's contact list. The saved name is visible only to the user.
 type SavedContact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	FirstName     string                 `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
 	LastName      string                 `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`             // Unix milliseconds.
-	Imported      bool                   `protobuf:"varint,5,opt,name=imported,proto3" json:"imported,omitempty"` // They were found by their phone number, and have the name in the address book.
-	Newcomer      bool                   `protobuf:"varint,6,opt,name=newcomer,proto3" json:"newcomer,omitempty"` // They were not found at the import, but later. Apps say for some days that they have joined.
+	Imported      bool                   `protobuf:"varint,5,opt,name=imported,proto3" json:"imported,omitempty"` // Whether the contact was matched by phone number and named from the address book.
+	Newcomer      bool                   `protobuf:"varint,6,opt,name=newcomer,proto3" json:"newcomer,omitempty"` // Whether the contact was matched only after the import. Clients show "joined" for a few days.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,11 +562,12 @@ func (x *SavedContact) GetNewcomer() bool {
 	return false
 }
 
-// A MutualWave is somebody whom the user has met, after both have waved. They may write to the user.
+// A MutualWave records that the user crossed paths and exchanged waves with another user, who may then
+// message them.
 type MutualWave struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // When they have met, in Unix milliseconds.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The time of the encounter, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -614,24 +620,24 @@ var File_actors_user_may_proto protoreflect.FileDescriptor
 
 const file_actors_user_may_proto_rawDesc = "" +
 	"\n" +
-	"\x15actors/user/may.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xc2\x01\n" +
+	"\x15actors/user/may.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xbb\x01\n" +
 	"\vPrivacyRule\x12-\n" +
 	"\baudience\x18\x01 \x01(\x0e2\x11.kith.v1.AudienceR\baudience\x12\x1e\n" +
 	"\n" +
 	"exceptions\x18\x02 \x01(\rR\n" +
-	"exceptions:d\x9a\xb5\x18`\b\x98\x01\x1a>to decide who may see what of the user, and who may reach them*\rprivacy/rules0\x01@\x01J\x01\aR\x03actX\x01\"\xb7\x01\n" +
+	"exceptions:]\x9a\xb5\x18Y\b\x98\x01\x1a7to control who can see your information and contact you*\rprivacy/rules0\x01@\x01J\x01\aR\x03actX\x01\"\xb0\x01\n" +
 	"\x10PrivacyException\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\aallowed\x18\x02 \x01(\bR\aallowed:p\x9a\xb5\x18l\b\x99\x01\x1a>to decide who may see what of the user, and who may reach them*\x12privacy/exceptions0\x01@\x01J\x02\a\x03R\x03actR\x04userX\x01\"|\n" +
+	"\aallowed\x18\x02 \x01(\bR\aallowed:i\x9a\xb5\x18e\b\x99\x01\x1a7to control who can see your information and contact you*\x12privacy/exceptions0\x01@\x01J\x02\a\x03R\x03actR\x04userX\x01\"\x86\x01\n" +
 	"\rBlockedPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:B\x9a\xb5\x18>\b\x9a\x01\x1a\x1fto keep them away from the user*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\xdf\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:L\x9a\xb5\x18H\b\x9a\x01\x1a)to stop blocked users from contacting you*\x0fprivacy/blocked0\x01@\x01J\x01\x03X\x01\"\xd2\x01\n" +
 	"\x06Friend\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
 	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
 	"\x04tags\x18\x04 \x03(\tR\x04tags\x12\x17\n" +
-	"\aby_rule\x18\x05 \x01(\bR\x06byRule:e\x9a\xb5\x18a\b\x9b\x01\x1aCto list the user's friends, and to allow them what only friends may*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\x8f\x02\n" +
+	"\aby_rule\x18\x05 \x01(\bR\x06byRule:X\x9a\xb5\x18T\b\x9b\x01\x1a6to list your friends and give them friends-only access*\x0epeople/friends0\x01@\x01J\x01\x03X\x01\"\xff\x01\n" +
 	"\fSavedContact\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -639,11 +645,11 @@ const file_actors_user_may_proto_rawDesc = "" +
 	"\tlast_name\x18\x03 \x01(\tR\blastName\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x1a\n" +
 	"\bimported\x18\x05 \x01(\bR\bimported\x12\x1a\n" +
-	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:b\x9a\xb5\x18^\b\x9c\x01\x1a?to show people to the user by the names that the user gave them*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01\"\xa1\x01\n" +
+	"\bnewcomer\x18\x06 \x01(\bR\bnewcomer:R\x9a\xb5\x18N\b\x9c\x01\x1a/to show your contacts under the names you saved*\x0fpeople/contacts0\x01@\x01J\x01\x03X\x01\"\x9c\x01\n" +
 	"\n" +
 	"MutualWave\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:j\x9a\xb5\x18f\b\xcd\x02\x1a9to let two people write to each other who have both waved*\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:e\x9a\xb5\x18a\b\xcd\x02\x1a4to let two people chat after they wave at each other*\n" +
 	"encounters0\x01@\x01J\x01\x03X\x01b\rencounter_ttlr\x02at*\x8f\x02\n" +
 	"\rPrivacyAction\x12\x1e\n" +
 	"\x1aPRIVACY_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +

@@ -24,8 +24,8 @@ const (
 type Attendance_State int32
 
 const (
-	Attendance_STATE_UNSPECIFIED    Attendance_State = 0 // They have not answered.
-	Attendance_GOING                Attendance_State = 1 // They have a seat.
+	Attendance_STATE_UNSPECIFIED    Attendance_State = 0 // The user has not responded.
+	Attendance_GOING                Attendance_State = 1 // The user has a seat.
 	Attendance_WAITING              Attendance_State = 2
 	Attendance_MAYBE                Attendance_State = 3
 	Attendance_NOT_GOING            Attendance_State = 4
@@ -79,7 +79,7 @@ func (Attendance_State) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// A Stage is what was last done for a date.
+// A Stage is the latest point in a date's lifecycle that the timer has processed.
 type Meetup_Date_Stage int32
 
 const (
@@ -87,7 +87,7 @@ const (
 	Meetup_Date_DAY_BEFORE        Meetup_Date_Stage = 1
 	Meetup_Date_HOUR_BEFORE       Meetup_Date_Stage = 2
 	Meetup_Date_OVER              Meetup_Date_Stage = 3
-	Meetup_Date_FORGOTTEN         Meetup_Date_Stage = 4 // Its answers are deleted.
+	Meetup_Date_FORGOTTEN         Meetup_Date_Stage = 4 // The date's RSVPs have been deleted.
 )
 
 // Enum value maps for Meetup_Date_Stage.
@@ -135,15 +135,17 @@ func (Meetup_Date_Stage) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52, 0, 0}
 }
 
-// Attendance is what somebody is to a date.
+// Attendance is a user's RSVP for one date of a meetup.
 type Attendance struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	State    Attendance_State       `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"`
-	Guests   uint32                 `protobuf:"varint,2,opt,name=guests,proto3" json:"guests,omitempty"`
-	Unlisted bool                   `protobuf:"varint,3,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
-	// On the waiting list, from 1. In a list of dates it is 0 for places after 30.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	State  Attendance_State       `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"`
+	Guests uint32                 `protobuf:"varint,2,opt,name=guests,proto3" json:"guests,omitempty"`
+	// Whether the RSVP is visible only to the organizer.
+	Unlisted bool `protobuf:"varint,3,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	// The user's position on the waitlist, starting at 1. In lists of dates, positions greater than 30 are
+	// returned as 0.
 	Place         uint32 `protobuf:"varint,4,opt,name=place,proto3" json:"place,omitempty"`
-	Code          string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"` // With a seat: to show to the organiser, such as "17-K7QM".
+	Code          string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"` // The check-in code, such as "17-K7QM". Set only if the user has a seat.
 	Arrived       bool   `protobuf:"varint,6,opt,name=arrived,proto3" json:"arrived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -221,39 +223,42 @@ func (x *Attendance) GetArrived() bool {
 	return false
 }
 
-// A MeetupItem is one date of a meetup as one reader sees it.
+// A MeetupItem is one date of a meetup as the caller sees it.
 type MeetupItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`     // Of the post.
-	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`   // From 1.
-	Dates          uint32                 `protobuf:"varint,4,opt,name=dates,proto3" json:"dates,omitempty"` // How many the meetup has.
-	Tribe          string                 `protobuf:"bytes,5,opt,name=tribe,proto3" json:"tribe,omitempty"`  // Its name.
-	By             string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`        // User id of the organiser; empty: they were erased.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`     // The post's seq.
+	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`   // The number of this date, starting at 1.
+	Dates          uint32                 `protobuf:"varint,4,opt,name=dates,proto3" json:"dates,omitempty"` // The meetup's total number of dates.
+	Tribe          string                 `protobuf:"bytes,5,opt,name=tribe,proto3" json:"tribe,omitempty"`  // The tribe's name.
+	By             string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`        // The organizer's user ID. Empty if their account was erased.
 	Title          string                 `protobuf:"bytes,7,opt,name=title,proto3" json:"title,omitempty"`
 	Description    string                 `protobuf:"bytes,8,opt,name=description,proto3" json:"description,omitempty"`
 	StartsAt       int64                  `protobuf:"varint,9,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds.
 	EndsAt         int64                  `protobuf:"varint,10,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`      // Unix milliseconds.
-	Zone           string                 `protobuf:"bytes,11,opt,name=zone,proto3" json:"zone,omitempty"`                         // Such as "Europe/Berlin".
-	Recurrence     string                 `protobuf:"bytes,12,opt,name=recurrence,proto3" json:"recurrence,omitempty"`             // The rule in canonical form, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU"; empty: one date.
+	Zone           string                 `protobuf:"bytes,11,opt,name=zone,proto3" json:"zone,omitempty"`                         // An IANA time zone, such as "Europe/Berlin".
+	Recurrence     string                 `protobuf:"bytes,12,opt,name=recurrence,proto3" json:"recurrence,omitempty"`             // The canonical RRULE, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU". Empty for a single date.
 	Cancelled      bool                   `protobuf:"varint,13,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
-	Area           string                 `protobuf:"bytes,14,opt,name=area,proto3" json:"area,omitempty"`       // An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader.
-	Address        string                 `protobuf:"bytes,15,opt,name=address,proto3" json:"address,omitempty"` // Only for the organiser, and for whoever has a seat on a date that is to come.
-	HasAddress     bool                   `protobuf:"varint,16,opt,name=has_address,json=hasAddress,proto3" json:"has_address,omitempty"`
-	Seats          uint32                 `protobuf:"varint,17,opt,name=seats,proto3" json:"seats,omitempty"`     // 0: there is no limit.
-	Guests         uint32                 `protobuf:"varint,18,opt,name=guests,proto3" json:"guests,omitempty"`   // How many each person may bring.
-	Going          uint32                 `protobuf:"varint,19,opt,name=going,proto3" json:"going,omitempty"`     // Seats that are taken, with guests.
-	Waiting        uint32                 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"` // People, without their guests.
-	Maybe          uint32                 `protobuf:"varint,21,opt,name=maybe,proto3" json:"maybe,omitempty"`
-	Arrived        uint32                 `protobuf:"varint,22,opt,name=arrived,proto3" json:"arrived,omitempty"` // With guests. Only for the organiser.
-	Mine           *Attendance            `protobuf:"bytes,23,opt,name=mine,proto3" json:"mine,omitempty"`
-	Member         bool                   `protobuf:"varint,24,opt,name=member,proto3" json:"member,omitempty"`       // The caller is one. Otherwise they must join the tribe before they answer.
-	Organises      bool                   `protobuf:"varint,25,opt,name=organises,proto3" json:"organises,omitempty"` // The caller does.
-	MayCancel      bool                   `protobuf:"varint,26,opt,name=may_cancel,json=mayCancel,proto3" json:"may_cancel,omitempty"`
-	Revision       uint32                 `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`                    // Grows with each change of the meetup.
-	ChangedAt      int64                  `protobuf:"varint,28,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // Unix milliseconds.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The approximate location, as a hexadecimal H3 cell of resolution 8. Empty if it is not set, or if the
+	// organizer is a minor who does not know the caller.
+	Area       string `protobuf:"bytes,14,opt,name=area,proto3" json:"area,omitempty"`
+	Address    string `protobuf:"bytes,15,opt,name=address,proto3" json:"address,omitempty"` // Visible only to the organizer and to users with a seat for an upcoming date.
+	HasAddress bool   `protobuf:"varint,16,opt,name=has_address,json=hasAddress,proto3" json:"has_address,omitempty"`
+	Seats      uint32 `protobuf:"varint,17,opt,name=seats,proto3" json:"seats,omitempty"`     // The capacity. Zero means unlimited.
+	Guests     uint32 `protobuf:"varint,18,opt,name=guests,proto3" json:"guests,omitempty"`   // The maximum number of guests per attendee.
+	Going      uint32 `protobuf:"varint,19,opt,name=going,proto3" json:"going,omitempty"`     // The number of seats taken, including guests.
+	Waiting    uint32 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"` // The number of users on the waitlist, excluding guests.
+	Maybe      uint32 `protobuf:"varint,21,opt,name=maybe,proto3" json:"maybe,omitempty"`
+	Arrived    uint32 `protobuf:"varint,22,opt,name=arrived,proto3" json:"arrived,omitempty"` // The number checked in, including guests. Visible only to the organizer.
+	// The caller's RSVP.
+	Mine          *Attendance `protobuf:"bytes,23,opt,name=mine,proto3" json:"mine,omitempty"`
+	Member        bool        `protobuf:"varint,24,opt,name=member,proto3" json:"member,omitempty"`       // Whether the caller is a member of the tribe. Only members can RSVP.
+	Organises     bool        `protobuf:"varint,25,opt,name=organises,proto3" json:"organises,omitempty"` // Whether the caller is the organizer.
+	MayCancel     bool        `protobuf:"varint,26,opt,name=may_cancel,json=mayCancel,proto3" json:"may_cancel,omitempty"`
+	Revision      uint32      `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`                    // Increases each time the meetup changes.
+	ChangedAt     int64       `protobuf:"varint,28,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MeetupItem) Reset() {
@@ -488,19 +493,21 @@ type CreateMeetupRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Title          string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`             // One line of up to 100 characters.
 	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"` // Up to 1,000 characters.
-	// On the clocks of the zone, such as "2027-03-14T19:30", within two years. A time that these skip is refused. Of one that they show twice, the first is meant.
+	// The local start time in `zone`, such as "2027-03-14T19:30", at most two years ahead. A time skipped by
+	// a daylight saving change is rejected, and a repeated time means its first occurrence.
 	Starts string `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"`
-	Ends   string `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"` // As `starts`, and at most 14 days after it.
-	Zone   string `protobuf:"bytes,7,opt,name=zone,proto3" json:"zone,omitempty"` // Such as "Europe/Berlin", or "UTC".
-	// An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6" or
-	// "FREQ=MONTHLY;BYDAY=2TU;COUNT=6"; empty: one date. FREQ is DAILY, WEEKLY or MONTHLY. The other supported parts are INTERVAL,
-	// COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule must give 2 to 53 dates within 366 days, of which `starts` is the first.
-	// All dates have the same local start time and the same duration.
+	Ends   string `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"` // The local end time, in the same format as `starts` and at most 14 days later.
+	Zone   string `protobuf:"bytes,7,opt,name=zone,proto3" json:"zone,omitempty"` // An IANA time zone, such as "Europe/Berlin" or "UTC".
+	// An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6"
+	// or "FREQ=MONTHLY;BYDAY=2TU;COUNT=6". Leave it empty for a single date. FREQ must be DAILY, WEEKLY or
+	// MONTHLY. The other supported parts are INTERVAL, COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule
+	// must produce 2 to 53 dates within 366 days, the first of which is `starts`. All dates have the same
+	// local start time and duration.
 	Recurrence    string   `protobuf:"bytes,8,opt,name=recurrence,proto3" json:"recurrence,omitempty"`
-	Area          string   `protobuf:"bytes,9,opt,name=area,proto3" json:"area,omitempty"`        // An H3 cell of resolution 8, in hexadecimal digits. All who read the post see it.
-	Address       string   `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"` // Up to 300 characters; it may be a link. Only people with a seat see it.
-	Seats         uint32   `protobuf:"varint,11,opt,name=seats,proto3" json:"seats,omitempty"`    // Up to 100,000; 0: there is no limit. The organiser needs none.
-	Guests        uint32   `protobuf:"varint,12,opt,name=guests,proto3" json:"guests,omitempty"`  // How many each person may bring: up to 10, and fewer than there are seats.
+	Area          string   `protobuf:"bytes,9,opt,name=area,proto3" json:"area,omitempty"`        // The approximate location, as a hexadecimal H3 cell of resolution 8. Shown to the post's readers.
+	Address       string   `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"` // A street address or URL of up to 300 characters. Shown only to users with a seat.
+	Seats         uint32   `protobuf:"varint,11,opt,name=seats,proto3" json:"seats,omitempty"`    // The capacity, up to 100,000, not counting the organizer. Zero means unlimited.
+	Guests        uint32   `protobuf:"varint,12,opt,name=guests,proto3" json:"guests,omitempty"`  // The maximum number of guests per attendee: up to 10, and less than `seats`.
 	Readers       *Readers `protobuf:"bytes,13,opt,name=readers,proto3" json:"readers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -675,7 +682,7 @@ type GetMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"` // 0: the next that is neither over nor called off, or else the last.
+	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Zero selects the next date that is not over or canceled, or else the last date.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -778,12 +785,12 @@ func (x *GetMeetupResponse) GetMeetup() *MeetupItem {
 type ListMeetupsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // 20 is the default, and 50 the maximum.
-	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`       // Only the dates of this meetup, also those that are over; 0: of all.
-	Mine           bool                   `protobuf:"varint,5,opt,name=mine,proto3" json:"mine,omitempty"`     // Only those that the caller organises, goes to, may go to or waits for.
-	Recent         bool                   `protobuf:"varint,6,opt,name=recent,proto3" json:"recent,omitempty"` // Also those that have ended lately: within the policy's attendance_ttl.
-	Once           bool                   `protobuf:"varint,7,opt,name=once,proto3" json:"once,omitempty"`     // Of each meetup only the first date that is neither over nor called off.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // The page size, up to 50. Defaults to 20.
+	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`       // If set, returns only this meetup's dates, including past dates.
+	Mine           bool                   `protobuf:"varint,5,opt,name=mine,proto3" json:"mine,omitempty"`     // Returns only dates that the caller organizes or has a GOING, MAYBE or WAITING RSVP for.
+	Recent         bool                   `protobuf:"varint,6,opt,name=recent,proto3" json:"recent,omitempty"` // Also returns dates that ended within `attendance_ttl`.
+	Once           bool                   `protobuf:"varint,7,opt,name=once,proto3" json:"once,omitempty"`     // Returns only each meetup's first date that is not over or canceled.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -867,11 +874,11 @@ func (x *ListMeetupsRequest) GetOnce() bool {
 	return false
 }
 
-// ListMeetupsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist.
+// ListMeetupsResponse is empty if the tribe does not exist or the caller cannot read it.
 type ListMeetupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Meetups       []*MeetupItem          `protobuf:"bytes,1,rep,name=meetups,proto3" json:"meetups,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1000,7 +1007,8 @@ func (x *MyMeetupsResponse) GetMeetups() []*MeetupItem {
 	return nil
 }
 
-// ChangeMeetupRequest has fields of CreateMeetupRequest. An empty text removes what was there.
+// ChangeMeetupRequest changes only the fields that are set; an empty string clears a field. See
+// CreateMeetupRequest for the formats and limits.
 type ChangeMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1011,7 +1019,7 @@ type ChangeMeetupRequest struct {
 	Area           *string                `protobuf:"bytes,6,opt,name=area,proto3,oneof" json:"area,omitempty"`
 	Address        *string                `protobuf:"bytes,7,opt,name=address,proto3,oneof" json:"address,omitempty"`
 	Seats          *uint32                `protobuf:"varint,8,opt,name=seats,proto3,oneof" json:"seats,omitempty"`
-	Guests         *uint32                `protobuf:"varint,9,opt,name=guests,proto3,oneof" json:"guests,omitempty"` // Guests who have seats keep them. Whoever waits with more gets seats for only so many.
+	Guests         *uint32                `protobuf:"varint,9,opt,name=guests,proto3,oneof" json:"guests,omitempty"` // A lower limit applies to waitlisted users, but not to seats already reserved.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1150,8 +1158,8 @@ type MoveMeetupRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`    // The default is 1.
-	Starts         string                 `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"` // As in CreateMeetupRequest, in the zone of the meetup.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`    // The date's number. Defaults to 1.
+	Starts         string                 `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"` // A local time in the meetup's time zone. See CreateMeetupRequest.starts.
 	Ends           string                 `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1270,7 +1278,7 @@ type CancelMeetupRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // 0: all that are not over.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Zero means all dates that have not ended.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1374,10 +1382,10 @@ type AnswerMeetupRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`                                 // The default is 1.
-	State          Attendance_State       `protobuf:"varint,5,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"` // GOING, MAYBE or NOT_GOING; absent: take the answer back.
-	Guests         uint32                 `protobuf:"varint,6,opt,name=guests,proto3" json:"guests,omitempty"`                             // Only with GOING.
-	Unlisted       bool                   `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                         // Only the organiser sees this answer.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`                                 // The date's number. Defaults to 1.
+	State          Attendance_State       `protobuf:"varint,5,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"` // GOING, MAYBE or NOT_GOING. Leave unset to withdraw the RSVP.
+	Guests         uint32                 `protobuf:"varint,6,opt,name=guests,proto3" json:"guests,omitempty"`                             // The number of guests. Allowed only with GOING.
+	Unlisted       bool                   `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                         // Hides the RSVP from everyone except the organizer.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1461,7 +1469,7 @@ func (x *AnswerMeetupRequest) GetUnlisted() bool {
 	return false
 }
 
-// AnswerMeetupResponse says what has become of the answer. It has no code: Get returns that, and the address.
+// AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address.
 type AnswerMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Mine          *Attendance            `protobuf:"bytes,1,opt,name=mine,proto3" json:"mine,omitempty"`
@@ -1510,10 +1518,10 @@ type MeetupAttendeesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`                                 // The default is 1.
+	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`                                 // The date's number. Defaults to 1.
 	State          Attendance_State       `protobuf:"varint,4,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"` // The default is GOING.
-	Cursor         string                 `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // 100 is the maximum.
+	Cursor         string                 `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // The page size, up to 100.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1590,7 +1598,8 @@ func (x *MeetupAttendeesRequest) GetLimit() uint32 {
 	return 0
 }
 
-// MeetupAttendeesResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more.
+// MeetupAttendeesResponse is a page of attendees. A page can be short or empty; keep paging until `cursor`
+// is empty.
 type MeetupAttendeesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*Attendee            `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
@@ -1647,7 +1656,7 @@ type Attendee struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Guests        uint32                 `protobuf:"varint,2,opt,name=guests,proto3" json:"guests,omitempty"`
-	Arrived       bool                   `protobuf:"varint,3,opt,name=arrived,proto3" json:"arrived,omitempty"` // Only for the organiser.
+	Arrived       bool                   `protobuf:"varint,3,opt,name=arrived,proto3" json:"arrived,omitempty"` // Whether the user has checked in. Visible only to the organizer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1708,9 +1717,9 @@ type RemoveAttendeeRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The default is 1.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Defaults to 1.
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Let them answer again. People with the state REMOVED_BY_ORGANISER lists them.
+	Undo           bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"` // Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1823,14 +1832,14 @@ func (*RemoveAttendeeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{22}
 }
 
-// CheckInRequest has either a code or a user_id.
+// CheckInRequest identifies the attendee by either `code` or `user_id`.
 type CheckInRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The default is 1.
-	Code           string                 `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`  // Case, spaces and the hyphen do not matter.
+	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Defaults to 1.
+	Code           string                 `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`  // The check-in code. Case, spaces and hyphens are ignored.
 	UserId         string                 `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1911,7 +1920,7 @@ func (x *CheckInRequest) GetUserId() string {
 type CheckInResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Guests        uint32                 `protobuf:"varint,1,opt,name=guests,proto3" json:"guests,omitempty"`
-	Again         bool                   `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"` // They had arrived before: somebody may have copied their code.
+	Again         bool                   `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"` // True if the attendee was already checked in, which may mean that their code was copied.
 	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1972,7 +1981,7 @@ type DownloadMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"` // 0: all that are not over.
+	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"` // The date's number. Zero means all dates that have not ended.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2075,7 +2084,7 @@ func (x *DownloadMeetupResponse) GetCalendar() string {
 type MaySeeAttendeeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // With the caller, through the tribe.
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // Whether the tribe makes the user an acquaintance of the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2251,11 +2260,11 @@ func (*TickMeetupResponse) Descriptor() ([]byte, []int) {
 type NotifyAttendeesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	Dates         []uint32               `protobuf:"varint,2,rep,packed,name=dates,proto3" json:"dates,omitempty"` // Those that are still to be told, the latest first.
+	Dates         []uint32               `protobuf:"varint,2,rep,packed,name=dates,proto3" json:"dates,omitempty"` // The dates that remain to be processed, latest first.
 	Why           PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
-	State         uint32                 `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"` // With ticket: the last one who was told.
+	State         uint32                 `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"` // state and ticket identify the last attendee who was notified.
 	Ticket        uint64                 `protobuf:"varint,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
-	Unseat        bool                   `protobuf:"varint,6,opt,name=unseat,proto3" json:"unseat,omitempty"` // Instead of why: whoever may not read the meetup any more loses their answer.
+	Unseat        bool                   `protobuf:"varint,6,opt,name=unseat,proto3" json:"unseat,omitempty"` // Instead of notifying, delete the RSVPs of users who can no longer read the meetup.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,7 +2628,7 @@ func (*DropMeetupsResponse) Descriptor() ([]byte, []int) {
 type OpenCalendarRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // All meetups of this tribe of the caller's; 0: what Meetups.Mine lists.
+	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // One of the caller's tribes, for a feed of all its meetups. Zero creates a feed of Meetups.Mine.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2787,8 +2796,8 @@ func (x *ListCalendarsResponse) GetCalendars() []*CalendarItem {
 type CalendarItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TribeId       uint64                 `protobuf:"varint,1,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // On this server, such as "/calendar/….ics".
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`    // When it was opened, in Unix milliseconds.
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // The feed's URL path on this server, such as "/calendar/….ics".
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`    // When the feed was created, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3039,7 +3048,7 @@ func (x *CalendarOwnerResponse) GetUserId() string {
 type ReadCalendarRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TribeId       uint64                 `protobuf:"varint,1,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
-	Client        string                 `protobuf:"bytes,2,opt,name=client,proto3" json:"client,omitempty"` // The address of the web client, for links to it; empty: there is none.
+	Client        string                 `protobuf:"bytes,2,opt,name=client,proto3" json:"client,omitempty"` // The web client's URL, used to link to each meetup. Empty omits the links.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3132,10 +3141,11 @@ func (x *ReadCalendarResponse) GetCalendar() string {
 	return ""
 }
 
-// MeetupChanged is sent when a meetup was announced, changed or called off, and when one of its dates is over. Get it again.
+// MeetupChanged is sent when a meetup is created, changed or canceled, and when one of its dates ends.
+// Clients should refetch the meetup.
 type MeetupChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The post's seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3177,10 +3187,11 @@ func (x *MeetupChanged) GetSeq() uint64 {
 	return 0
 }
 
-// AttendanceChanged is sent to somebody whose answer, seat or place has changed, and to the organiser. Others see new numbers when they ask.
+// AttendanceChanged is sent to a user and to the organizer when that user's RSVP changes. Other members
+// see the new counts the next time they fetch the meetup.
 type AttendanceChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The post's seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3222,7 +3233,7 @@ func (x *AttendanceChanged) GetSeq() uint64 {
 	return 0
 }
 
-// A Meetup says when a meetup is, and for how many. Its words are in its post.
+// A Meetup stores a meetup's schedule and capacity. The title and description are stored in its post.
 type Meetup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Organiser     uint32                 `protobuf:"varint,1,opt,name=organiser,proto3" json:"organiser,omitempty"` // Member number.
@@ -3232,7 +3243,7 @@ type Meetup struct {
 	Area          string                 `protobuf:"bytes,5,opt,name=area,proto3" json:"area,omitempty"`
 	Seats         uint32                 `protobuf:"varint,6,opt,name=seats,proto3" json:"seats,omitempty"`
 	Guests        uint32                 `protobuf:"varint,7,opt,name=guests,proto3" json:"guests,omitempty"`
-	LastEndsAt    int64                  `protobuf:"varint,8,opt,name=last_ends_at,json=lastEndsAt,proto3" json:"last_ends_at,omitempty"` // Of the last date that was not called off, in Unix milliseconds; 0: all were.
+	LastEndsAt    int64                  `protobuf:"varint,8,opt,name=last_ends_at,json=lastEndsAt,proto3" json:"last_ends_at,omitempty"` // The end of the last uncanceled date, in Unix milliseconds. Zero if all are canceled.
 	Revision      uint32                 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	ChangedAt     int64                  `protobuf:"varint,10,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
@@ -3339,7 +3350,7 @@ func (x *Meetup) GetChangedAt() int64 {
 	return 0
 }
 
-// A MeetupAddress says where exactly a meetup is. It is deleted with the last answers.
+// A MeetupAddress stores a meetup's exact address. It is deleted when the last date's RSVPs expire.
 type MeetupAddress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
@@ -3384,11 +3395,11 @@ func (x *MeetupAddress) GetAddress() string {
 	return ""
 }
 
-// An OpenMeetup has dates that are not forgotten yet.
+// An OpenMeetup indexes a meetup that has at least one date whose RSVPs have not expired.
 type OpenMeetup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Organiser     uint32                 `protobuf:"varint,1,opt,name=organiser,proto3" json:"organiser,omitempty"`         // Member number.
-	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Of its last date, in Unix milliseconds.
+	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // The end of the last date, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3437,13 +3448,13 @@ func (x *OpenMeetup) GetEndsAt() int64 {
 	return 0
 }
 
-// A MeetupTally counts the answers for a date.
+// A MeetupTally counts the RSVPs for one date.
 type MeetupTally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Going         uint32                 `protobuf:"varint,1,opt,name=going,proto3" json:"going,omitempty"` // With guests.
+	Going         uint32                 `protobuf:"varint,1,opt,name=going,proto3" json:"going,omitempty"` // Includes guests.
 	Waiting       uint32                 `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Maybe         uint32                 `protobuf:"varint,3,opt,name=maybe,proto3" json:"maybe,omitempty"`
-	Arrived       uint32                 `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"` // With guests.
+	Arrived       uint32                 `protobuf:"varint,4,opt,name=arrived,proto3" json:"arrived,omitempty"` // Includes guests.
 	LastTicket    uint64                 `protobuf:"varint,5,opt,name=last_ticket,json=lastTicket,proto3" json:"last_ticket,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3514,7 +3525,7 @@ func (x *MeetupTally) GetLastTicket() uint64 {
 	return 0
 }
 
-// A MeetupAnswer is what a member is to a date.
+// A MeetupAnswer stores a member's RSVP for one date.
 type MeetupAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         Attendance_State       `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"`
@@ -3591,7 +3602,8 @@ func (x *MeetupAnswer) GetArrived() bool {
 	return false
 }
 
-// A MeetupTicket puts the answers for a date in order. Those with the state WAITING are the waiting list.
+// A MeetupTicket indexes a date's RSVPs by state and order of arrival. The WAITING tickets form the
+// waitlist.
 type MeetupTicket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
@@ -3636,11 +3648,11 @@ func (x *MeetupTicket) GetMember() uint32 {
 	return 0
 }
 
-// A Calendar of the user has an address, which is computed from this row and the store's secret.
+// A Calendar is one of a user's calendar feeds. Its URL is derived from this row and the store's secret.
 type Calendar struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`         // Unix milliseconds.
-	Opened        uint64                 `protobuf:"varint,2,opt,name=opened,proto3" json:"opened,omitempty"` // Seq of its CalendarsChanged.
+	Opened        uint64                 `protobuf:"varint,2,opt,name=opened,proto3" json:"opened,omitempty"` // The seq of the CalendarsChanged event that created the feed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3689,7 +3701,8 @@ func (x *Calendar) GetOpened() uint64 {
 	return 0
 }
 
-// CalendarsChanged tells the user's devices to list their calendars again.
+// CalendarsChanged is sent to a user's devices when a calendar feed is created or deleted. Call
+// Calendars.List to refresh.
 type CalendarsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4036,7 +4049,7 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\rMeetupChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb0\x05\x10\x02\x18\x01\"2\n" +
 	"\x11AttendanceChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb1\x05\x10\x03\x18\x01\"\xfa\x04\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb1\x05\x10\x03\x18\x01\"\xfb\x04\n" +
 	"\x06Meetup\x12\x1c\n" +
 	"\torganiser\x18\x01 \x01(\rR\torganiser\x12*\n" +
 	"\x05dates\x18\x02 \x03(\v2\x14.kith.v1.Meetup.DateR\x05dates\x12\x12\n" +
@@ -4064,31 +4077,31 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"DAY_BEFORE\x10\x01\x12\x0f\n" +
 	"\vHOUR_BEFORE\x10\x02\x12\b\n" +
 	"\x04OVER\x10\x03\x12\r\n" +
-	"\tFORGOTTEN\x10\x04:j\x9a\xb5\x18f\b\xb8\x03\x1a1to tell people when and roughly where a meetup is*\x1aconversations/<id>/meetups0\x03@\x01J\x01\x01X\x02j\torganiser\"\x82\x01\n" +
+	"\tFORGOTTEN\x10\x04:k\x9a\xb5\x18g\b\xb8\x03\x1a2to show an event’s time and approximate location*\x1aconversations/<id>/meetups0\x03@\x01J\x01\x01X\x02j\torganiser\"\x8d\x01\n" +
 	"\rMeetupAddress\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress:W\x9a\xb5\x18S\b\xb9\x03\x1a(to tell people with a seat where to come*\x1aconversations/<id>/meetups0\x01@\x01J\x02\x01\x02X\x02\"\x86\x01\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress:b\x9a\xb5\x18^\b\xb9\x03\x1a3to show an event’s address to confirmed attendees*\x1aconversations/<id>/meetups0\x01@\x01J\x02\x01\x02X\x02\"y\n" +
 	"\n" +
 	"OpenMeetup\x12\x1c\n" +
 	"\torganiser\x18\x01 \x01(\rR\torganiser\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:A\x9a\xb5\x18=\b\xba\x03\x1a$to list the meetups that are to come0\x03@\x01J\x01\x01X\x02j\torganiser\"\xc4\x01\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:4\x9a\xb5\x180\b\xba\x03\x1a\x17to list upcoming events0\x03@\x01J\x01\x01X\x02j\torganiser\"\xd5\x01\n" +
 	"\vMeetupTally\x12\x14\n" +
 	"\x05going\x18\x01 \x01(\rR\x05going\x12\x18\n" +
 	"\awaiting\x18\x02 \x01(\rR\awaiting\x12\x14\n" +
 	"\x05maybe\x18\x03 \x01(\rR\x05maybe\x12\x18\n" +
 	"\aarrived\x18\x04 \x01(\rR\aarrived\x12\x1f\n" +
 	"\vlast_ticket\x18\x05 \x01(\x04R\n" +
-	"lastTicket:4\x9a\xb5\x180\b\xbb\x03\x1a\x16to give each seat once0\x03@\x01J\x02\x01\aR\x03seqR\x04dateX\x02\"\xa5\x02\n" +
+	"lastTicket:E\x9a\xb5\x18A\b\xbb\x03\x1a'to prevent events from being overbooked0\x03@\x01J\x02\x01\aR\x03seqR\x04dateX\x02\"\xa1\x02\n" +
 	"\fMeetupAnswer\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\x04R\x06ticket\x12\x16\n" +
 	"\x06guests\x18\x03 \x01(\rR\x06guests\x12\x1a\n" +
 	"\bunlisted\x18\x04 \x01(\bR\bunlisted\x12\x18\n" +
-	"\aarrived\x18\x05 \x01(\bR\aarrived:~\x9a\xb5\x18z\b\xbc\x03\x1a8to keep their seat at a meetup, and to remind them of it*\x1dconversations/<id>/attendance0\x01@\x01J\x03\x02\x01\aR\x06memberR\x03seqR\x04dateX\x02\"\x94\x01\n" +
+	"\aarrived\x18\x05 \x01(\bR\aarrived:z\x9a\xb5\x18v\b\xbc\x03\x1a4to hold your spot at an event and send you reminders*\x1dconversations/<id>/attendance0\x01@\x01J\x03\x02\x01\aR\x06memberR\x03seqR\x04dateX\x02\"|\n" +
 	"\fMeetupTicket\x12\x16\n" +
-	"\x06member\x18\x01 \x01(\rR\x06member:l\x9a\xb5\x18h\b\xbd\x03\x1a5to give seats in the order in which people have asked0\x03@\x01J\x04\x01\a\a\x06R\x03seqR\x04dateR\x05stateR\x06ticketX\x02j\x06member\"\x8d\x01\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member:T\x9a\xb5\x18P\b\xbd\x03\x1a\x1dto assign spots in RSVP order0\x03@\x01J\x04\x01\a\a\x06R\x03seqR\x04dateR\x05stateR\x06ticketX\x02j\x06member\"\x86\x01\n" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
-	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:S\x9a\xb5\x18O\b\xbe\x03\x1a/to show their meetups in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
+	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:L\x9a\xb5\x18H\b\xbe\x03\x1a(to show your events in your calendar app*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
 	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xc4\r\n" +
 	"\aMeetups\x12`\n" +
 	"\x06Create\x12\x1c.kith.v1.CreateMeetupRequest\x1a\x1d.kith.v1.CreateMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +

@@ -24,13 +24,13 @@ const (
 type Readers_Kind int32
 
 const (
-	Readers_KIND_UNSPECIFIED Readers_Kind = 0 // MEMBERS.
-	// Anybody, as long as the tribe is public. The posts of minors are only for members.
+	Readers_KIND_UNSPECIFIED Readers_Kind = 0 // Same as MEMBERS.
+	// Anyone, as long as the tribe is public. Posts by minors are visible only to members.
 	Readers_PUBLIC    Readers_Kind = 1
-	Readers_MEMBERS   Readers_Kind = 2 // Of the tribe; on a page, its followers.
-	Readers_FOLLOWERS Readers_Kind = 3 // Of the author.
-	Readers_FRIENDS   Readers_Kind = 4 // Of the author.
-	Readers_CHOSEN    Readers_Kind = 5 // A minor among them reads it only if they are a friend of the author.
+	Readers_MEMBERS   Readers_Kind = 2 // The tribe's members or the page's followers.
+	Readers_FOLLOWERS Readers_Kind = 3 // The author's followers.
+	Readers_FRIENDS   Readers_Kind = 4 // The author's friends.
+	Readers_CHOSEN    Readers_Kind = 5 // The users in `user_ids`. Minors must also be friends of the author.
 	Readers_ONLY_ME   Readers_Kind = 6
 )
 
@@ -83,27 +83,30 @@ func (Readers_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// An Ending says why an answer has ended. Up to FAILED, the message has the text that had come until then.
+// An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
+// text generated so far.
 type Generated_Ending int32
 
 const (
 	Generated_ENDING_UNSPECIFIED Generated_Ending = 0
 	Generated_COMPLETE           Generated_Ending = 1
 	Generated_STOPPED            Generated_Ending = 2
-	Generated_SILENT             Generated_Ending = 3  // The model exceeded first_token_timeout or silence.
-	Generated_TOO_LONG           Generated_Ending = 4  // It took 30 minutes.
-	Generated_TOO_LARGE          Generated_Ending = 5  // It had 128 KB, or as much as the model may write.
-	Generated_FAILED             Generated_Ending = 6  // The model did not answer, or broke off.
-	Generated_BLOCKED            Generated_Ending = 7  // The reviewer has refused the question or the answer.
-	Generated_SELF_HARM          Generated_Ending = 8  // As BLOCKED, but the person may be in danger. Show where they find help.
-	Generated_UNREVIEWED         Generated_Ending = 9  // The reviewer could not be reached.
-	Generated_WITHDRAWN          Generated_Ending = 10 // A grant or the consent was taken back meanwhile, or the timer under which it was asked.
-	Generated_NO_CONSENT         Generated_Ending = 11 // The person has not agreed to the purpose "assistants".
-	Generated_QUOTA_EXCEEDED     Generated_Ending = 12 // They have used up their questions for now.
-	Generated_BUSY               Generated_Ending = 13 // Too many of their questions are open.
-	Generated_REFUSED            Generated_Ending = 14 // They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know.
-	Generated_NO_TEXT            Generated_Ending = 15 // The message has no words, and an assistant reads nothing else.
-	Generated_DROPPED            Generated_Ending = 16 // Only in the record: there is no answer, because the question, the asker or the assistant has gone.
+	Generated_SILENT             Generated_Ending = 3  // The model exceeded its `first_token_timeout` or `silence` timeout.
+	Generated_TOO_LONG           Generated_Ending = 4  // Generation reached the 30-minute limit.
+	Generated_TOO_LARGE          Generated_Ending = 5  // The answer reached 128 KB or the model's output limit.
+	Generated_FAILED             Generated_Ending = 6  // The model did not respond, or its response was interrupted.
+	Generated_BLOCKED            Generated_Ending = 7  // Content moderation rejected the question or the answer.
+	Generated_SELF_HARM          Generated_Ending = 8  // Like BLOCKED, but the user may be at risk. Show crisis support resources.
+	Generated_UNREVIEWED         Generated_Ending = 9  // The moderation service was unreachable.
+	Generated_WITHDRAWN          Generated_Ending = 10 // A grant, the user's consent or the question's auto-delete timer was removed during generation.
+	Generated_NO_CONSENT         Generated_Ending = 11 // The user has not consented to the "assistants" purpose.
+	Generated_QUOTA_EXCEEDED     Generated_Ending = 12 // The user's question quota is exhausted.
+	Generated_BUSY               Generated_Ending = 13 // The user has too many questions in progress.
+	// The user is not allowed to ask. In groups, this also replaces NO_CONSENT, QUOTA_EXCEEDED, BUSY and
+	// SELF_HARM, to keep them private.
+	Generated_REFUSED Generated_Ending = 14
+	Generated_NO_TEXT Generated_Ending = 15 // The question contains no text, and assistants read only text.
+	Generated_DROPPED Generated_Ending = 16 // No answer was sent because the question, user or assistant is gone. Never set on a message.
 )
 
 // Enum value maps for Generated_Ending.
@@ -180,9 +183,10 @@ type SendRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
-	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`     // The message to which this one replies. Absent: none.
-	Readers        *Readers               `protobuf:"bytes,5,opt,name=readers,proto3" json:"readers,omitempty"` // Only for a post, in a tribe or on a page. Absent: all members.
-	// The time after which new messages delete themselves, as the sender was shown it. If they would stay longer by now, this one is refused. 0: it is sent anyway.
+	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`     // Optional. The message to reply to.
+	Readers        *Readers               `protobuf:"bytes,5,opt,name=readers,proto3" json:"readers,omitempty"` // The audience of a post in a tribe or on a page. Defaults to all members.
+	// The auto-delete timer that the client showed to the sender. If the timer has since been extended or
+	// turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
 	AutoDeleteSeconds uint32 `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -260,12 +264,13 @@ func (x *SendRequest) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
-// Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
-// belongs to them is decided at each reading: a former friend no longer reads what was for friends.
+// Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
+// follow the page. The audience is evaluated on every read, so a former friend loses access to
+// friends-only posts.
 type Readers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
-	UserIds       []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // For CHOSEN: up to 100 members.
+	UserIds       []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // Up to 100 members. Required for CHOSEN, and empty otherwise.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -315,9 +320,10 @@ func (x *Readers) GetUserIds() []string {
 }
 
 type SendResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The new message's seq, which identifies it within the conversation.
+	Seq           uint64 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,8 +372,8 @@ func (x *SendResponse) GetAt() int64 {
 	return 0
 }
 
-// Reply names the message to which another one replies, and the quoted part of its text: a
-// range in UTF-16 units. If both quote fields are 0, the whole message is meant.
+// Reply identifies the message being replied to and, optionally, a quoted range of its text in UTF-16 code
+// units. If both quote fields are 0, the reply refers to the whole message.
 type Reply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -432,12 +438,13 @@ func (x *Reply) GetQuoteLength() uint32 {
 // the caller sees now. Later edits do not change the copies. When the original is revoked or
 // expires, all copies are deleted with it.
 type ForwardRequest struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId    uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The conversation that contains the messages.
-	RequestId         string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seqs              []uint64               `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
-	ToConversationId  uint64                 `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
-	AutoDeleteSeconds uint32                 `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The conversation that contains the messages.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The messages to forward, with a total of at most 256 KiB and 300 files.
+	Seqs              []uint64 `protobuf:"varint,3,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	ToConversationId  uint64   `protobuf:"varint,4,opt,name=to_conversation_id,json=toConversationId,proto3" json:"to_conversation_id,omitempty"`
+	AutoDeleteSeconds uint32   `protobuf:"varint,5,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -778,7 +785,7 @@ func (x *IsProtectedRequest) GetSeq() uint64 {
 type IsProtectedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	Ephemeral     bool                   `protobuf:"varint,2,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // The message is a post that is meant to disappear.
+	Ephemeral     bool                   `protobuf:"varint,2,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // Whether the message is a post that auto-deletes or is view-once.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -917,8 +924,8 @@ func (x *MayAttributeResponse) GetYes() bool {
 
 type RecordCopiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Of the originals.
-	Copies        []*ForwardedCopy       `protobuf:"bytes,2,rep,name=copies,proto3" json:"copies,omitempty"`     // One for each.
+	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // The seqs of the originals.
+	Copies        []*ForwardedCopy       `protobuf:"bytes,2,rep,name=copies,proto3" json:"copies,omitempty"`     // One copy for each entry of seqs.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1006,7 +1013,7 @@ func (*RecordCopiesResponse) Descriptor() ([]byte, []int) {
 type RevokeCopiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seqs          []uint64               `protobuf:"varint,1,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
-	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // The copies stay, without the name of their author.
+	OnlyName      bool                   `protobuf:"varint,2,opt,name=only_name,json=onlyName,proto3" json:"only_name,omitempty"` // Keep the copies, and remove only the author's name.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1181,8 +1188,8 @@ func (*RevokeCopiesPageResponse) Descriptor() ([]byte, []int) {
 
 type EraseCopiesPageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The erased author.
-	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // With user: the last key of the page before.
+	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"` // The erased author's member number.
+	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // seq and user form the last key of the previous batch.
 	User          uint64                 `protobuf:"varint,3,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1279,10 +1286,11 @@ type EditRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Content        *Content               `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The seq of the message to edit.
+	Seq           uint64   `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Content       *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EditRequest) Reset() {
@@ -1345,7 +1353,7 @@ func (x *EditRequest) GetContent() *Content {
 
 type EditResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the content was already the same.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the MessageEdited event, or 0 if the content was unchanged.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1391,8 +1399,10 @@ type RevokeRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	// Only for a moderator of a tribe who deletes a post or a comment. Its author reads it in Reports.Notices. Up to 500 characters.
+	// The seq of the message to revoke.
+	Seq uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	// A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
+	// Reports.Notices.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1456,7 +1466,7 @@ func (x *RevokeRequest) GetReason() string {
 	return ""
 }
 
-// Seq of the change; 0: the message was already revoked.
+// RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked.
 type RevokeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1537,16 +1547,17 @@ func (*MessageLimitsRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{25}
 }
 
-// MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time.
+// MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
+// means that the action is disabled, and -1 means no limit.
 type MessageLimitsResponse struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
 	EditMs               int64                  `protobuf:"varint,1,opt,name=edit_ms,json=editMs,proto3" json:"edit_ms,omitempty"`
 	RevokeDirectMs       int64                  `protobuf:"varint,2,opt,name=revoke_direct_ms,json=revokeDirectMs,proto3" json:"revoke_direct_ms,omitempty"`
-	RevokeGroupMs        int64                  `protobuf:"varint,3,opt,name=revoke_group_ms,json=revokeGroupMs,proto3" json:"revoke_group_ms,omitempty"`                        // Also in a channel. With DELETE_MESSAGES: at any time.
-	RevokeDirectByEither bool                   `protobuf:"varint,4,opt,name=revoke_direct_by_either,json=revokeDirectByEither,proto3" json:"revoke_direct_by_either,omitempty"` // People can also revoke the other person's messages.
-	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Directs.Clear is allowed.
-	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's time, by which it decides, in Unix milliseconds.
-	ClockSpeed           uint32                 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`                                   // Above 1: it runs so much faster than real time (kith dev --clock).
+	RevokeGroupMs        int64                  `protobuf:"varint,3,opt,name=revoke_group_ms,json=revokeGroupMs,proto3" json:"revoke_group_ms,omitempty"`                        // Also applies to channels. Members with DELETE_MESSAGES are exempt.
+	RevokeDirectByEither bool                   `protobuf:"varint,4,opt,name=revoke_direct_by_either,json=revokeDirectByEither,proto3" json:"revoke_direct_by_either,omitempty"` // Whether users can revoke their peer's messages in a direct conversation.
+	ClearDirect          bool                   `protobuf:"varint,5,opt,name=clear_direct,json=clearDirect,proto3" json:"clear_direct,omitempty"`                                // Whether Directs.Clear is allowed.
+	Now                  int64                  `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"`                                                                   // The server's current time in Unix milliseconds. The limits use this clock.
+	ClockSpeed           uint32                 `protobuf:"varint,7,opt,name=clock_speed,json=clockSpeed,proto3" json:"clock_speed,omitempty"`                                   // If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock.
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1726,9 +1737,7 @@ func (*DeleteResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
-// HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
-// after a seq, those around a seq, or those around the first message that was sent at or after
-// a time. If none of these is set, the page contains the latest messages.
+// HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
 type HistoryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1739,8 +1748,8 @@ type HistoryRequest struct {
 	//	*HistoryRequest_Around
 	//	*HistoryRequest_At
 	Where isHistoryRequest_Where `protobuf_oneof:"where"`
-	// Number of messages to read, including those that the caller may not see. The default is
-	// 50; the maximum is the profile's page size.
+	// The maximum number of messages, counting any that are hidden from the caller. Defaults to 50, and is
+	// capped at `history_page`.
 	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1838,19 +1847,23 @@ type isHistoryRequest_Where interface {
 }
 
 type HistoryRequest_Before struct {
+	// Return the messages just before this seq.
 	Before uint64 `protobuf:"varint,2,opt,name=before,proto3,oneof"`
 }
 
 type HistoryRequest_After struct {
+	// Return the messages just after this seq.
 	After uint64 `protobuf:"varint,3,opt,name=after,proto3,oneof"`
 }
 
 type HistoryRequest_Around struct {
+	// Return the messages around this seq, including the message itself.
 	Around uint64 `protobuf:"varint,4,opt,name=around,proto3,oneof"`
 }
 
 type HistoryRequest_At struct {
-	At int64 `protobuf:"varint,6,opt,name=at,proto3,oneof"` // Unix milliseconds.
+	// Return the messages around the first one sent at or after this time, in Unix milliseconds.
+	At int64 `protobuf:"varint,6,opt,name=at,proto3,oneof"`
 }
 
 func (*HistoryRequest_Before) isHistoryRequest_Where() {}
@@ -1861,19 +1874,19 @@ func (*HistoryRequest_Around) isHistoryRequest_Where() {}
 
 func (*HistoryRequest_At) isHistoryRequest_Where() {}
 
-// HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
-// the caller may not see. `more_before` and `more_after` tell whether there are more messages
-// in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
-// `before`, or the seq of the last event as `after`. A page may end early so that the response
-// does not become too large.
+// HistoryResponse contains messages in ascending seq order, with a Hole for each range that the caller
+// cannot see. A page may be cut short to limit its size.
 type HistoryResponse struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Events     []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
-	MoreBefore bool                   `protobuf:"varint,2,opt,name=more_before,json=moreBefore,proto3" json:"more_before,omitempty"`
-	MoreAfter  bool                   `protobuf:"varint,3,opt,name=more_after,json=moreAfter,proto3" json:"more_after,omitempty"`
-	// If `at` was requested: seq of the first message at or after that time that the caller may
-	// see. 0: there is none, and the page contains the latest messages. If more than a page of hidden
-	// messages comes first, it is one of those: read on from there.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Events []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	// Whether there are older messages. To fetch them, set `before` to the first event's seq, or to its
+	// `from` if it is a Hole.
+	MoreBefore bool `protobuf:"varint,2,opt,name=more_before,json=moreBefore,proto3" json:"more_before,omitempty"`
+	// Whether there are newer messages. To fetch them, set `after` to the last event's seq.
+	MoreAfter bool `protobuf:"varint,3,opt,name=more_after,json=moreAfter,proto3" json:"more_after,omitempty"`
+	// If `at` was set, the seq of the first visible message at or after that time. If there is none, it is 0
+	// and the page contains the latest messages. If the search passes a full page of hidden messages, it
+	// stops and returns a hidden message's seq; continue paging from there.
 	AtSeq         uint64 `protobuf:"varint,4,opt,name=at_seq,json=atSeq,proto3" json:"at_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1937,8 +1950,8 @@ func (x *HistoryResponse) GetAtSeq() uint64 {
 	return 0
 }
 
-// Content is the content of a message: one of these types. A type that this server does not
-// support is passed on unchanged.
+// Content is the body of a message. Types that this server does not know are stored and delivered
+// unchanged.
 type Content struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Type:
@@ -2265,14 +2278,14 @@ func (x *Text) GetEntities() []*TextEntity {
 	return nil
 }
 
-// TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
-// Java and Swift's NSString do.
+// A TextEntity applies formatting or meaning to a range of text. Offsets and lengths are in UTF-16 code
+// units, as in JavaScript, Java and NSString.
 type TextEntity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // "mention", "bold", "link", …; passed on unchanged.
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // For example "mention", "bold" or "link". Unknown types are delivered unchanged.
 	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Length        uint32                 `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"`
-	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // A user id, a URL or a language, depending on the type.
+	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // A user ID, URL or language, depending on the type.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2335,11 +2348,11 @@ func (x *TextEntity) GetValue() string {
 	return ""
 }
 
-// Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
-// rest, and the size and the blur of an image.
+// Media refers to a file. For a file uploaded to this server, set only `ref`. The server fills in the
+// other fields, as well as an image's dimensions and `blur`.
 type Media struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // Refs of this server begin with "kith-". Others are the app's, and are only stored.
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // Files on this server have refs that start with "kith-". Other refs are app-defined and opaque.
 	Mime          string                 `protobuf:"bytes,2,opt,name=mime,proto3" json:"mime,omitempty"`
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2403,8 +2416,8 @@ type Image struct {
 	Width         uint32                 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	Caption       string                 `protobuf:"bytes,4,opt,name=caption,proto3" json:"caption,omitempty"`
-	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash, to show until the image has loaded.
-	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled.
+	Blur          []byte                 `protobuf:"bytes,5,opt,name=blur,proto3" json:"blur,omitempty"`  // A ThumbHash placeholder to show while the image loads.
+	Once          bool                   `protobuf:"varint,6,opt,name=once,proto3" json:"once,omitempty"` // Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2485,7 +2498,7 @@ type Voice struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
 	DurationMs    uint32                 `protobuf:"varint,2,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
-	Waveform      []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"` // Up to 256 loudnesses from 0 to 255.
+	Waveform      []byte                 `protobuf:"bytes,3,opt,name=waveform,proto3" json:"waveform,omitempty"` // Up to 256 amplitude samples, each from 0 to 255.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2548,7 +2561,7 @@ type Video struct {
 	Height        uint32                 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
 	DurationMs    uint32                 `protobuf:"varint,4,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
 	Caption       string                 `protobuf:"bytes,5,opt,name=caption,proto3" json:"caption,omitempty"`
-	Poster        *Image                 `protobuf:"bytes,6,opt,name=poster,proto3" json:"poster,omitempty"` // Without a caption.
+	Poster        *Image                 `protobuf:"bytes,6,opt,name=poster,proto3" json:"poster,omitempty"` // The preview image. It must not have a caption.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2625,7 +2638,7 @@ func (x *Video) GetPoster() *Image {
 	return nil
 }
 
-// An Album has two to ten images and videos.
+// An Album contains 2 to 10 images and videos.
 type Album struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*Album_Item          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
@@ -2678,8 +2691,9 @@ func (x *Album) GetCaption() string {
 	return ""
 }
 
-// A Post has a text of up to 5,000 characters, up to nine images and videos, and a link; at least one of them. It can only
-// be sent in a tribe or on a page, where all other types of content are posts, too.
+// A Post combines text (up to `max_post_utf16` code units), up to 9 images and videos, and a link. At
+// least one of the three is required. It is valid only in a tribe or on a page, where other content types
+// can also be posted.
 type Post struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          *Text                  `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -2740,7 +2754,8 @@ func (x *Post) GetLink() *Link {
 	return nil
 }
 
-// A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them.
+// A SharedPost refers to a post without copying its content. Each recipient fetches the post with
+// Posts.Get, which checks their access.
 type SharedPost struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2986,7 +3001,7 @@ type Location struct {
 	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude     float64                `protobuf:"fixed64,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	AccuracyM     uint32                 `protobuf:"varint,4,opt,name=accuracy_m,json=accuracyM,proto3" json:"accuracy_m,omitempty"` // How far the point may be off; 0: not known.
+	AccuracyM     uint32                 `protobuf:"varint,4,opt,name=accuracy_m,json=accuracyM,proto3" json:"accuracy_m,omitempty"` // The accuracy radius in meters, or 0 if unknown.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3049,8 +3064,9 @@ func (x *Location) GetAccuracyM() uint32 {
 	return 0
 }
 
-// A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.List says
-// whether it goes on. It cannot be forwarded, edited or scheduled.
+// A LiveLocation announces that the author started sharing their location for `seconds`. Only Live.Start
+// can send it, and Live.List reports whether it is still active. It cannot be forwarded, edited or
+// scheduled.
 type LiveLocation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"`
@@ -3155,6 +3171,7 @@ func (x *Contact) GetUserId() string {
 	return ""
 }
 
+// Custom is app-defined content. `type` is required, and determines the format of `data`.
 type Custom struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
@@ -3207,15 +3224,15 @@ func (x *Custom) GetData() string {
 	return ""
 }
 
-// Forwarded names the author of a forwarded message. It does not name the original
-// conversation, because the readers may not be members there.
+// Forwarded describes the original of a forwarded message. It omits the source conversation, which the
+// recipients may not belong to.
 type Forwarded struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// User id of the author; empty: the original does not show its author, or the author does not
-	// want to be named.
+	// The original author's user ID. Empty if the original is unsigned or the author's privacy rules hide
+	// it.
 	By            string `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
 	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`               // Time when the original was sent, in Unix milliseconds.
-	Ephemeral     bool   `protobuf:"varint,3,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // The original deletes itself, and the copy goes with it.
+	Ephemeral     bool   `protobuf:"varint,3,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"` // Whether the original auto-deletes, which also deletes this copy.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3271,31 +3288,29 @@ func (x *Forwarded) GetEphemeral() bool {
 	return false
 }
 
-// MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
-// same.
+// MessageSent is sent to a conversation's members for each new message, and also represents the message in
+// the history. Edit and Revoke update it in place, so its seq never changes.
 type MessageSent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Absent if the message was revoked, or if it was edited while the reader was not a member.
 	Content     *Content `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
-	EditedAt    int64    `protobuf:"varint,2,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`          // Unix milliseconds; 0: never.
-	Revoked     bool     `protobuf:"varint,3,opt,name=revoked,proto3" json:"revoked,omitempty"`                            // The message was deleted for everybody.
-	ReplyTo     uint64   `protobuf:"varint,4,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`             // Seq of the message to which this one replies; 0: none.
-	QuoteOffset uint32   `protobuf:"varint,5,opt,name=quote_offset,json=quoteOffset,proto3" json:"quote_offset,omitempty"` // Start of the quoted part of that message's text, in UTF-16 units.
-	QuoteLength uint32   `protobuf:"varint,6,opt,name=quote_length,json=quoteLength,proto3" json:"quote_length,omitempty"` // Length of the quoted part; 0: the whole message.
-	// The current content of that message. Absent if the reader may not see it or it has
-	// expired. In a live event, it is absent for everybody if at least one recipient may not see
-	// it: use History to get it.
+	EditedAt    int64    `protobuf:"varint,2,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"`          // The time of the last edit in Unix milliseconds, or 0 if unedited.
+	Revoked     bool     `protobuf:"varint,3,opt,name=revoked,proto3" json:"revoked,omitempty"`                            // Whether the message was deleted for everyone.
+	ReplyTo     uint64   `protobuf:"varint,4,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`             // The seq of the message being replied to, or 0.
+	QuoteOffset uint32   `protobuf:"varint,5,opt,name=quote_offset,json=quoteOffset,proto3" json:"quote_offset,omitempty"` // The start of the quote in the replied-to text, in UTF-16 code units.
+	QuoteLength uint32   `protobuf:"varint,6,opt,name=quote_length,json=quoteLength,proto3" json:"quote_length,omitempty"` // The length of the quote. Zero means the whole message.
+	// The current version of the replied-to message. Absent if it has expired or is hidden from the reader.
+	// Live events omit it unless every recipient can see it; use History to fetch it.
 	Replied   *MessageSent `protobuf:"bytes,7,opt,name=replied,proto3" json:"replied,omitempty"`
-	Edited    uint64       `protobuf:"varint,8,opt,name=edited,proto3" json:"edited,omitempty"`      // Seq of the last MessageEdited; 0: none.
+	Edited    uint64       `protobuf:"varint,8,opt,name=edited,proto3" json:"edited,omitempty"`      // The seq of the last MessageEdited event, or 0.
 	Forwarded *Forwarded   `protobuf:"bytes,9,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // Set if this is a forwarded copy. Copies cannot be edited.
-	// Author of the message to which this one replies. Absent if `replied` is absent, or if that
-	// message does not show its author.
+	// The author of the replied-to message. Empty if `replied` is absent or unsigned.
 	RepliedBy string `protobuf:"bytes,10,opt,name=replied_by,json=repliedBy,proto3" json:"replied_by,omitempty"`
-	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // The app itself has sent it, with a server key. It has no author.
-	// The message deletes itself so long after it was sent; 0: it does not. A device that is offline
-	// then gets no MessagesExpired, and should delete it by its own clock.
+	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // Whether the app's backend sent the message with a server key. It then has no author.
+	// How long after sending the message is deleted, or 0 for never. Offline devices receive no
+	// MessagesExpired event, so clients should also delete the message on a local timer.
 	AutoDeleteSeconds uint32     `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
-	Generated         *Generated `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"` // Set if a model has written it. Forwarded copies keep it.
+	Generated         *Generated `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"` // Set if a language model wrote the message, including on forwarded copies.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -3421,16 +3436,16 @@ func (x *MessageSent) GetGenerated() *Generated {
 	return nil
 }
 
-// Generated labels a message that a model has written. Clients must show that.
+// Generated marks a message that a language model wrote. Clients must label such messages.
 type Generated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Provider      string                 `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
 	Model         string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
-	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"` // Names this content. A forwarded copy has the same one.
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"` // Identifies the generated content. Forwarded copies have the same ID.
 	Ending        Generated_Ending       `protobuf:"varint,4,opt,name=ending,proto3,enum=kith.v1.Generated_Ending" json:"ending,omitempty"`
-	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // The text is the server's own sentence about the ending, in English.
-	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // The message has only the beginning: Assistants.Text returns all of it.
-	Care          bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`     // The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy.
+	Notice        bool                   `protobuf:"varint,5,opt,name=notice,proto3" json:"notice,omitempty"` // Whether the text is the server's English explanation of `ending`, rather than model output.
+	More          bool                   `protobuf:"varint,6,opt,name=more,proto3" json:"more,omitempty"`     // Whether the text is truncated. Assistants.Text returns the full answer.
+	Care          bool                   `protobuf:"varint,7,opt,name=care,proto3" json:"care,omitempty"`     // The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3514,8 +3529,8 @@ func (x *Generated) GetCare() bool {
 	return false
 }
 
-// ForwardedCopies lists the copies that one user has made by forwarding a message, or a copy
-// of it. They are deleted together with the message.
+// ForwardedCopies lists the copies of a message that one user created by forwarding, including copies of
+// copies. They are deleted along with the original.
 type ForwardedCopies struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Copies        []*ForwardedCopy       `protobuf:"bytes,1,rep,name=copies,proto3" json:"copies,omitempty"`
@@ -3612,7 +3627,7 @@ func (x *ForwardedCopy) GetSeq() uint64 {
 	return 0
 }
 
-// ForwardedFrom names the original of a forwarded copy.
+// ForwardedFrom identifies the original of a forwarded copy.
 type ForwardedFrom struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -3665,10 +3680,11 @@ func (x *ForwardedFrom) GetSeq() uint64 {
 	return 0
 }
 
-// ForwardingEnded names the messages of a direct conversation that one person has cleared, and that the other has kept.
+// ForwardingEnded is the seq range of a direct conversation that one user cleared while the other kept it.
+// Messages in the range cannot be forwarded.
 type ForwardingEnded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"` // Seqs.
+	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3718,12 +3734,12 @@ func (x *ForwardingEnded) GetThrough() uint64 {
 	return 0
 }
 
-// MessageEdited is sent when the content of a message was replaced.
+// MessageEdited is sent to a conversation's members when a message is edited.
 type MessageEdited struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
-	// The current message. Absent if the reader may not see it. In a live event, it is absent
-	// for everybody if at least one recipient may not see it: use History to get it.
+	// The current version of the message, if the reader can see it. Live events omit it unless every
+	// recipient can see it; use History to fetch it.
 	Message       *MessageSent `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3773,7 +3789,8 @@ func (x *MessageEdited) GetMessage() *MessageSent {
 	return nil
 }
 
-// MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it.
+// MessageRevoked is sent to a conversation's members when a message is deleted for everyone. Clients must
+// delete their local copy.
 type MessageRevoked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -3818,8 +3835,8 @@ func (x *MessageRevoked) GetSeq() uint64 {
 	return 0
 }
 
-// MessagesExpired is sent when the messages in a range of the log were deleted because their
-// retention time has ended.
+// MessagesExpired is sent to a conversation's members when messages expire or the history is cleared.
+// Clients must delete the messages with seqs from `from` to `through`, inclusive.
 type MessagesExpired struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -4226,18 +4243,18 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04BUSY\x10\r\x12\v\n" +
 	"\aREFUSED\x10\x0e\x12\v\n" +
 	"\aNO_TEXT\x10\x0f\x12\v\n" +
-	"\aDROPPED\x10\x10\"\x8f\x01\n" +
+	"\aDROPPED\x10\x10\"\x97\x01\n" +
 	"\x0fForwardedCopies\x12.\n" +
-	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:L\x9a\xb5\x18H\b\x1d\x1a:to take copies back when the message is revoked or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +
+	"\x06copies\x18\x01 \x03(\v2\x16.kith.v1.ForwardedCopyR\x06copies:T\x9a\xb5\x18P\b\x1d\x1aBto delete forwarded copies when the original is deleted or expires0\x03@\x01J\x02\x01\x03X\x02\"J\n" +
 	"\rForwardedCopy\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x92\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x99\x01\n" +
 	"\rForwardedFrom\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:F\x9a\xb5\x18B\b\x1e\x1a5to know the copies of a copy as those of the original0\x03@\x01J\x01\x01X\x02\"\x92\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:M\x9a\xb5\x18I\b\x1e\x1a<to trace a repeatedly forwarded message back to the original0\x03@\x01J\x01\x01X\x02\"\x97\x01\n" +
 	"\x0fForwardingEnded\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:Q\x9a\xb5\x18M\b\x1f\x1aCto make no copy of a message that its author cannot revoke any more0\x03@\x01X\x01\"f\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough:V\x9a\xb5\x18R\b\x1f\x1aHto prevent forwarding of messages that their author can no longer delete0\x03@\x01X\x01\"f\n" +
 	"\rMessageEdited\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x127\n" +
 	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\n" +

@@ -25,7 +25,7 @@ type CreateCustomRoleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // Up to 32 characters, and not that of another role.
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // 1 to 32 characters. Must be unique in the conversation, ignoring case.
 	Allows         []Right_Kind           `protobuf:"varint,4,rep,packed,name=allows,proto3,enum=kith.v1.Right_Kind" json:"allows,omitempty"`
 	Denies         []Right_Kind           `protobuf:"varint,5,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -141,7 +141,7 @@ func (x *CreateCustomRoleResponse) GetRoleId() uint32 {
 	return 0
 }
 
-// ChangeCustomRoleRequest replaces the name and both lists.
+// ChangeCustomRoleRequest replaces the role's `name`, `allows` and `denies`.
 type ChangeCustomRoleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -363,10 +363,11 @@ type AssignRolesRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Give           []uint32               `protobuf:"varint,4,rep,packed,name=give,proto3" json:"give,omitempty"` // Ids of custom roles.
-	Take           []uint32               `protobuf:"varint,5,rep,packed,name=take,proto3" json:"take,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Give           []uint32               `protobuf:"varint,4,rep,packed,name=give,proto3" json:"give,omitempty"` // The IDs of the custom roles to add.
+	// The IDs of the custom roles to remove.
+	Take          []uint32 `protobuf:"varint,5,rep,packed,name=take,proto3" json:"take,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AssignRolesRequest) Reset() {
@@ -475,7 +476,7 @@ type SetMemberTitleRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Title          string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"` // Up to 16 characters; empty: none.
+	Title          string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"` // Up to 16 characters. An empty string clears the title.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -574,16 +575,19 @@ func (*SetMemberTitleResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{9}
 }
 
-// RestrictMemberRequest replaces the restriction of a member. To mute somebody, deny all rights from SEND to CHANGE_INFO.
+// RestrictMemberRequest replaces a member's restriction. To mute a member, deny all rights from SEND to
+// CHANGE_INFO.
 type RestrictMemberRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Denies         []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"` // Empty: the restriction is lifted.
-	Until          int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`                                  // Unix milliseconds. Less than 30 seconds or more than 366 days from now is for ever.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Denies         []Right_Kind           `protobuf:"varint,4,rep,packed,name=denies,proto3,enum=kith.v1.Right_Kind" json:"denies,omitempty"` // The rights to deny. An empty list lifts the restriction.
+	// When the restriction expires, in Unix milliseconds. It is permanent if this is unset, less than 30
+	// seconds away or more than 366 days away.
+	Until         int64 `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestrictMemberRequest) Reset() {
@@ -689,7 +693,7 @@ func (*RestrictMemberResponse) Descriptor() ([]byte, []int) {
 
 type SanctionEndsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // Their number.
+	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"` // User number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -767,7 +771,8 @@ func (*SanctionEndsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{13}
 }
 
-// A MemberAttribute is something that an app stores about a member, for all who can see that member.
+// A MemberAttribute is an app-defined key-value pair on a member. Anyone who can see the member can read
+// it.
 type MemberAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`     // 1 to 16 bytes.
@@ -825,7 +830,7 @@ type SetMemberAttributesRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Attributes     []*MemberAttribute     `protobuf:"bytes,4,rep,name=attributes,proto3" json:"attributes,omitempty"` // An empty value deletes one. Those that are not listed stay.
+	Attributes     []*MemberAttribute     `protobuf:"bytes,4,rep,name=attributes,proto3" json:"attributes,omitempty"` // An empty value deletes the attribute. Other attributes are unchanged.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -928,8 +933,8 @@ type AskToJoinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Text           string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // Up to 500 characters for the moderators. In a tribe: the answer to its question.
-	Link           string                 `protobuf:"bytes,4,opt,name=link,proto3" json:"link,omitempty"` // The token of a link that needs approval.
+	Text           string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // A note to the moderators, or the answer to a tribe's question. Up to 500 characters.
+	Link           string                 `protobuf:"bytes,4,opt,name=link,proto3" json:"link,omitempty"` // Optional. The token of an invite link that requires approval.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1119,8 +1124,8 @@ func (*WithdrawJoinRequestResponse) Descriptor() ([]byte, []int) {
 type ListJoinRequestsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1179,7 +1184,7 @@ func (x *ListJoinRequestsRequest) GetLimit() uint32 {
 type ListJoinRequestsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Requests      []*JoinRequestItem     `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,9 +1236,9 @@ func (x *ListJoinRequestsResponse) GetCursor() string {
 type JoinRequestItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`                         // Empty if the caller has blocked them, or is a minor to whom they may not write.
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`                         // Empty if the caller has blocked the requester, or is a minor who does not know them.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                            // Unix milliseconds.
-	LinkName      string                 `protobuf:"bytes,4,opt,name=link_name,json=linkName,proto3" json:"link_name,omitempty"` // Of the link with which they came.
+	LinkName      string                 `protobuf:"bytes,4,opt,name=link_name,json=linkName,proto3" json:"link_name,omitempty"` // The name of the invite link that was used, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1484,7 +1489,7 @@ type NoteJoinRequestRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // 0: it has ended.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // When the request expires, in Unix milliseconds. Zero if it was closed.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1652,10 +1657,10 @@ type CreateInviteLinkRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                         // Up to 32 characters, which only its maker and the moderators see.
-	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                      // Unix milliseconds; 0: it does not expire.
-	MaxUses        uint32                 `protobuf:"varint,5,opt,name=max_uses,json=maxUses,proto3" json:"max_uses,omitempty"`                   // Up to 99,999 people; 0: any number.
-	NeedsApproval  bool                   `protobuf:"varint,6,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // People can only ask to join. Such a link has no max_uses.
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                         // Up to 32 characters. Visible only to the link's creator and moderators.
+	Until          int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                      // When the link expires, in Unix milliseconds, up to 366 days ahead. Zero means never.
+	MaxUses        uint32                 `protobuf:"varint,5,opt,name=max_uses,json=maxUses,proto3" json:"max_uses,omitempty"`                   // How many users can join with the link, up to 99,999. Zero means unlimited.
+	NeedsApproval  bool                   `protobuf:"varint,6,opt,name=needs_approval,json=needsApproval,proto3" json:"needs_approval,omitempty"` // Users must request to join. Cannot be combined with `max_uses`.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1779,8 +1784,8 @@ func (x *CreateInviteLinkResponse) GetLink() *InviteLinkItem {
 type ListInviteLinksRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1839,7 +1844,7 @@ func (x *ListInviteLinksRequest) GetLimit() uint32 {
 type ListInviteLinksResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Links         []*InviteLinkItem      `protobuf:"bytes,1,rep,name=links,proto3" json:"links,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1891,11 +1896,12 @@ func (x *ListInviteLinksResponse) GetCursor() string {
 type InviteLinkItem struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LinkId uint32                 `protobuf:"varint,1,opt,name=link_id,json=linkId,proto3" json:"link_id,omitempty"`
-	// The secret that Get, Join and AskToJoin take as `link`. Empty if the caller may not invite people.
-	Token         string `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
-	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	By            string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // User id of its maker.
-	At            int64  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	// The secret to pass as `link` to Get, Join and AskToJoin. Empty if the caller lacks the INVITE right.
+	Token string `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	Name  string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	By    string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // The creator's user ID.
+	At    int64  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	// When the link expires, in Unix milliseconds. Zero means never.
 	Until         int64  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`
 	MaxUses       uint32 `protobuf:"varint,7,opt,name=max_uses,json=maxUses,proto3" json:"max_uses,omitempty"`
 	Uses          uint32 `protobuf:"varint,8,opt,name=uses,proto3" json:"uses,omitempty"`
@@ -2096,10 +2102,10 @@ func (*RevokeInviteLinkResponse) Descriptor() ([]byte, []int) {
 type AdminLogRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                       // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                                        // The profile's page size is the default and the maximum.
-	Kinds          []AdminLogEntry_What   `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=kith.v1.AdminLogEntry_What" json:"kinds,omitempty"` // Only these; empty: all.
-	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                         // Only what was done by this person or to them.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                       // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                                        // The page size. The tenant's policy sets the default and maximum.
+	Kinds          []AdminLogEntry_What   `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=kith.v1.AdminLogEntry_What" json:"kinds,omitempty"` // The kinds of entries to return. Empty means all.
+	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                         // If set, returns only actions performed by or on this user.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2171,8 +2177,8 @@ func (x *AdminLogRequest) GetUserId() string {
 
 type AdminLogResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Acts          []*AdminLogEntry       `protobuf:"bytes,1,rep,name=acts,proto3" json:"acts,omitempty"`     // The latest first. With a filter, a page that is not the last can be empty.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Acts          []*AdminLogEntry       `protobuf:"bytes,1,rep,name=acts,proto3" json:"acts,omitempty"`     // Newest first. With a filter, a page can be empty even if more follow.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2293,8 +2299,8 @@ func (*PurgeAdminLogResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{42}
 }
 
-// CustomRolesChanged is sent when a custom role was created, changed or deleted. The rights of the
-// receiver may have changed with it: ask Groups.Get.
+// CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
+// to refresh the user's rights.
 type CustomRolesChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2331,8 +2337,9 @@ func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{43}
 }
 
-// OwnRightsChanged is sent to a member whose custom roles, title or restriction have changed: ask Groups.Get. A
-// device that misses it finds the dialog in its next sync.
+// OwnRightsChanged is sent to a member when their custom roles, title or restriction change. Call
+// Groups.Get for the new values. If a device misses this signal, its next sync reports the dialog as
+// changed.
 type OwnRightsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2369,7 +2376,7 @@ func (*OwnRightsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{44}
 }
 
-// JoinRequestsChanged is sent to those who decide about requests to join, when one has come or gone.
+// JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed.
 type JoinRequestsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2406,8 +2413,8 @@ func (*JoinRequestsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{45}
 }
 
-// JoinRequestEnded is in the log of a user whose request to join was approved, declined or withdrawn. If it was
-// approved, DialogJoined has come before.
+// JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
+// approval, DialogJoined is sent first.
 type JoinRequestEnded struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2452,10 +2459,10 @@ func (x *JoinRequestEnded) GetConversationId() uint64 {
 	return 0
 }
 
-// MemberAttributes are deleted when the member leaves.
+// MemberAttributes stores a member's attributes. It is deleted when the member leaves.
 type MemberAttributes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Attributes    []*MemberAttribute     `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty"` // In the order of their keys.
+	Attributes    []*MemberAttribute     `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty"` // Sorted by key.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2497,14 +2504,14 @@ func (x *MemberAttributes) GetAttributes() []*MemberAttribute {
 	return nil
 }
 
-// An Applicant has asked to join this conversation.
+// An Applicant is a pending or recently declined request to join this conversation.
 type Applicant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the request ends, or when they may ask again.
-	Link          uint32                 `protobuf:"varint,5,opt,name=link,proto3" json:"link,omitempty"`   // Id of the link with which they came; 0: none.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the request expires or, if declined, when the user can ask again.
+	Link          uint32                 `protobuf:"varint,5,opt,name=link,proto3" json:"link,omitempty"`   // The ID of the invite link that was used, or zero.
 	Declined      bool                   `protobuf:"varint,6,opt,name=declined,proto3" json:"declined,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2582,7 +2589,7 @@ func (x *Applicant) GetDeclined() bool {
 	return false
 }
 
-// An OwnJoinRequest is a request to join that the user has made, and that is still open.
+// An OwnJoinRequest is the user's record of one of their pending join requests.
 type OwnJoinRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
@@ -2627,11 +2634,11 @@ func (x *OwnJoinRequest) GetUntil() int64 {
 	return 0
 }
 
-// An InviteLink lets in whoever knows its token, which is computed and stored nowhere.
+// An InviteLink admits any user who has its token. The token is derived from the row and never stored.
 type InviteLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"` // Member number of its maker.
+	By            uint32                 `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"` // The creator's member number.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
 	MaxUses       uint32                 `protobuf:"varint,5,opt,name=max_uses,json=maxUses,proto3" json:"max_uses,omitempty"`
@@ -2876,20 +2883,20 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x10OwnRightsChanged:\v\x92\xb5\x18\a\b\xd1\x04\x10\x03\x18\x01\"\"\n" +
 	"\x13JoinRequestsChanged:\v\x92\xb5\x18\a\b\xd2\x04\x10\x03\x18\x01\"H\n" +
 	"\x10JoinRequestEnded\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\v\x92\xb5\x18\a\b\xd3\x04\x10\x02\x18\x01\"\xb5\x01\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\v\x92\xb5\x18\a\b\xd3\x04\x10\x02\x18\x01\"\xbb\x01\n" +
 	"\x10MemberAttributes\x128\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2\x18.kith.v1.MemberAttributeR\n" +
-	"attributes:g\x9a\xb5\x18c\b\xda\x02\x1a6to show other members what an app has noted about them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xff\x01\n" +
+	"attributes:m\x9a\xb5\x18i\b\xda\x02\x1a<to show other members the details an app has added about you*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xfc\x01\n" +
 	"\tApplicant\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\x04link\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1a\n" +
-	"\bdeclined\x18\x06 \x01(\bR\bdeclined:i\x9a\xb5\x18e\b\xdb\x02\x1a.to let moderators decide whether they may join*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01r\x05until\xa0\x01\x01\"|\n" +
+	"\bdeclined\x18\x06 \x01(\bR\bdeclined:f\x9a\xb5\x18b\b\xdb\x02\x1a+to let moderators review your join requests*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01r\x05until\xa0\x01\x01\"h\n" +
 	"\x0eOwnJoinRequest\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\xdc\x02\x1a.to show the user where they have asked to join*\vinvitations0\x01@\x01J\x01\x04X\x01r\x05until\"\xa7\x02\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:@\x9a\xb5\x18<\b\xdc\x02\x1a\x1ato list your join requests*\vinvitations0\x01@\x01J\x01\x04X\x01r\x05until\"\x9d\x02\n" +
 	"\n" +
 	"InviteLink\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -2898,7 +2905,7 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x19\n" +
 	"\bmax_uses\x18\x05 \x01(\rR\amaxUses\x12\x12\n" +
 	"\x04uses\x18\x06 \x01(\rR\x04uses\x12%\n" +
-	"\x0eneeds_approval\x18\a \x01(\bR\rneedsApproval:s\x9a\xb5\x18o\b\xdd\x02\x1a3to let in those who have a link that they have made*\x1dconversations/<id>/membership0\x01@\x01J\x01\aR\x02idX\x01j\x02byr\x05untilB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x0eneeds_approval\x18\a \x01(\bR\rneedsApproval:i\x9a\xb5\x18e\b\xdd\x02\x1a)to let people join with your invite links*\x1dconversations/<id>/membership0\x01@\x01J\x01\aR\x02idX\x01j\x02byr\x05untilB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_groups_moderation_proto_rawDescOnce sync.Once

@@ -179,7 +179,7 @@ func (x *SetProtectedRequest) GetOn() bool {
 
 type SetProtectedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Protected     bool                   `protobuf:"varint,1,opt,name=protected,proto3" json:"protected,omitempty"` // True after `on: false` if the other person still wants it.
+	Protected     bool                   `protobuf:"varint,1,opt,name=protected,proto3" json:"protected,omitempty"` // Whether the conversation is now protected. It remains true while the peer has protection on.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,11 +301,10 @@ func (*SyncDiscreetResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_modes_modes_proto_rawDescGZIP(), []int{5}
 }
 
-// ProtectionChanged is sent when somebody wants a conversation to be protected, or no longer
-// wants it.
+// ProtectionChanged is sent to a conversation's members when a member turns content protection on or off.
 type ProtectionChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`               // What the author of this event wants.
+	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`               // The value that the member set.
 	Protected     bool                   `protobuf:"varint,2,opt,name=protected,proto3" json:"protected,omitempty"` // Whether the conversation is protected now.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

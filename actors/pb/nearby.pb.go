@@ -23,9 +23,10 @@ const (
 
 type ShowNearbyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As H3 libraries write it: "881fb4675bfffff". Empty: the caller is shown already, and only changes for how long.
+	// An H3 cell in hexadecimal, such as "881fb4675bfffff". A caller who is already visible can omit it to
+	// change only the duration.
 	Cell          string `protobuf:"bytes,1,opt,name=cell,proto3" json:"cell,omitempty"`
-	Minutes       uint32 `protobuf:"varint,2,opt,name=minutes,proto3" json:"minutes,omitempty"` // From now on; 0: three hours.
+	Minutes       uint32 `protobuf:"varint,2,opt,name=minutes,proto3" json:"minutes,omitempty"` // How long to stay visible, up to `nearby_max_duration`. The default is 3 hours.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -76,8 +77,8 @@ func (x *ShowNearbyRequest) GetMinutes() uint32 {
 
 type ShowNearbyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`    // What others can know: an H3 cell, to be drawn for the caller.
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds.
+	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`    // The H3 cell that other users can learn. Show it to the caller on a map.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When visibility ends, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -173,7 +174,7 @@ func (x *MoveNearbyRequest) GetCell() string {
 type MoveNearbyResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`
-	From          int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // When others see it, in Unix milliseconds; 0: they do already.
+	From          int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // When other users will see the new area, in Unix milliseconds. Zero if they already do.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,12 +341,12 @@ func (*NearbyStateRequest) Descriptor() ([]byte, []int) {
 
 type NearbyStateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Offered       bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"`                         // The caller can show themselves: this server has the feature, and they are no minor.
-	Area          string                 `protobuf:"bytes,2,opt,name=area,proto3" json:"area,omitempty"`                                // Empty: they are hidden.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                             // Unix milliseconds, like next_at.
-	Here          bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`                               // This device says where they are.
-	NextAt        int64                  `protobuf:"varint,5,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`             // They have moved, and others see it then. No event says so.
-	MaxMinutes    uint32                 `protobuf:"varint,6,opt,name=max_minutes,json=maxMinutes,proto3" json:"max_minutes,omitempty"` // That Show accepts.
+	Offered       bool                   `protobuf:"varint,1,opt,name=offered,proto3" json:"offered,omitempty"`                         // Whether the caller can opt in: the feature is enabled and the caller is an adult.
+	Area          string                 `protobuf:"bytes,2,opt,name=area,proto3" json:"area,omitempty"`                                // The H3 cell in which the caller is visible. Empty if the caller is hidden.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                             // When visibility ends, in Unix milliseconds.
+	Here          bool                   `protobuf:"varint,4,opt,name=here,proto3" json:"here,omitempty"`                               // Whether the calling device is the one reporting the location.
+	NextAt        int64                  `protobuf:"varint,5,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`             // When a pending move becomes visible, in Unix milliseconds. No event is sent at that time.
+	MaxMinutes    uint32                 `protobuf:"varint,6,opt,name=max_minutes,json=maxMinutes,proto3" json:"max_minutes,omitempty"` // The longest duration that Show accepts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -468,13 +469,13 @@ func (x *FindNearbyRequest) GetCursor() string {
 
 type FindNearbyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The nearest first. A later page has people from further out, but may have somebody nearer, too. If people come or
-	// go between two pages, somebody may be in both or in neither.
+	// Each page is sorted nearest first. Later pages cover a wider region, but can still include closer
+	// users. If users appear or disappear between requests, a result may be repeated or skipped.
 	//
-	// For a caller who is matched by Interests, the pages together have the same people: those with most shared tags first,
-	// and among equals the nearest.
+	// With interest matching on, the same users are sorted across all pages by the number of shared tags,
+	// then by distance.
 	People        []*NearbyPerson `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	Cursor        string          `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Of the next page; empty: there is none.
+	Cursor        string          `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -526,8 +527,8 @@ func (x *FindNearbyResponse) GetCursor() string {
 type NearbyPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	WithinKm      uint32                 `protobuf:"varint,2,opt,name=within_km,json=withinKm,proto3" json:"within_km,omitempty"` // 2, 5, 10, 25 or 50: they are no further away. It depends only on the two areas.
-	Shared        []string               `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`                      // Why they come early: those of the caller's interests that they have too.
+	WithinKm      uint32                 `protobuf:"varint,2,opt,name=within_km,json=withinKm,proto3" json:"within_km,omitempty"` // An upper bound on the distance, computed from the two areas: 2, 5, 10, 25 or 50.
+	Shared        []string               `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`                      // The interests that this user shares with the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -658,7 +659,7 @@ func (*TickNearbyResponse) Descriptor() ([]byte, []int) {
 type GetNearbyAreaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Tags          []string               `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"` // Of the caller.
+	Tags          []string               `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"` // The caller's interests.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,7 +710,7 @@ func (x *GetNearbyAreaRequest) GetTags() []string {
 
 type GetNearbyAreaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"` // 0: the caller may not know it.
+	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"` // Zero if the caller may not see the user.
 	Shared        []string               `protobuf:"bytes,2,rep,name=shared,proto3" json:"shared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -763,7 +764,7 @@ type UpdateDistrictRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          uint64                 `protobuf:"fixed64,1,opt,name=area,proto3" json:"area,omitempty"`
 	User          uint64                 `protobuf:"varint,2,opt,name=user,proto3" json:"user,omitempty"`
-	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: they have left.
+	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty to remove the user.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -858,7 +859,7 @@ func (*UpdateDistrictResponse) Descriptor() ([]byte, []int) {
 type AroundRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	District      uint64                 `protobuf:"varint,1,opt,name=district,proto3" json:"district,omitempty"`
-	Area          uint64                 `protobuf:"fixed64,2,opt,name=area,proto3" json:"area,omitempty"` // In that district.
+	Area          uint64                 `protobuf:"fixed64,2,opt,name=area,proto3" json:"area,omitempty"` // An area within the district.
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -959,7 +960,8 @@ func (x *AroundResponse) GetUserIds() []string {
 	return nil
 }
 
-// NearbyChanged says that the user has shown or hidden themselves. It does not say where, because events stay.
+// NearbyChanged is sent to the user's devices when the user's nearby visibility changes. It omits the
+// area, to keep locations out of the event log.
 type NearbyChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -996,14 +998,14 @@ func (*NearbyChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{19}
 }
 
-// NearbyPosition is where others see the user.
+// NearbyPosition stores the area in which the user is visible.
 type NearbyPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Area          string                 `protobuf:"bytes,1,opt,name=area,proto3" json:"area,omitempty"`
-	NextArea      string                 `protobuf:"bytes,2,opt,name=next_area,json=nextArea,proto3" json:"next_area,omitempty"` // Where others see them from next_at on; empty: they stay.
+	NextArea      string                 `protobuf:"bytes,2,opt,name=next_area,json=nextArea,proto3" json:"next_area,omitempty"` // The area that takes effect at next_at. Empty if no move is pending.
 	NextAt        int64                  `protobuf:"varint,3,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`      // Unix milliseconds, like until.
 	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
-	Device        string                 `protobuf:"bytes,5,opt,name=device,proto3" json:"device,omitempty"` // That says where they are. Two would flap.
+	Device        string                 `protobuf:"bytes,5,opt,name=device,proto3" json:"device,omitempty"` // The only device allowed to report moves, so that the area does not flip between devices.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1073,7 +1075,8 @@ func (x *NearbyPosition) GetDevice() string {
 	return ""
 }
 
-// A DistrictPerson is somebody who is shown in a district. The user's own row decides whether they still are.
+// A DistrictPerson is a district's index entry for a visible user. It may be stale; the user's
+// NearbyPosition row is authoritative.
 type DistrictPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1118,10 +1121,10 @@ func (x *DistrictPerson) GetUserId() string {
 	return ""
 }
 
-// NearbyQuota counts how often the user has shown themselves.
+// NearbyQuota tracks the user's daily limit on Show calls.
 type NearbyQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // Unix milliseconds.
+	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"` // When the quota is fully refilled, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1220,17 +1223,17 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"+\n" +
 	"\x0eAroundResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"\x1c\n" +
-	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"\xf4\x01\n" +
+	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"\xef\x01\n" +
 	"\x0eNearbyPosition\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\tR\x04area\x12\x1b\n" +
 	"\tnext_area\x18\x02 \x01(\tR\bnextArea\x12\x17\n" +
 	"\anext_at\x18\x03 \x01(\x03R\x06nextAt\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06device\x18\x05 \x01(\tR\x06device:j\x9a\xb5\x18f\b\xa8\x02\x1aSto show people nearby in which area they are, until they hide or their time is over*\x06nearby0\x01@\x01X\x01\"w\n" +
+	"\x06device\x18\x05 \x01(\tR\x06device:e\x9a\xb5\x18a\b\xa8\x02\x1aNto show your area to people nearby until you stop sharing or the time runs out*\x06nearby0\x01@\x01X\x01\"~\n" +
 	"\x0eDistrictPerson\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:L\x9a\xb5\x18H\b\xa9\x02\x1a-to find them from nearby while they are shown0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x8d\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:S\x9a\xb5\x18O\b\xa9\x02\x1a4to let people nearby find you while you’re visible0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x86\x01\n" +
 	"\vNearbyQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:[\x9a\xb5\x18W\b\xaa\x02\x1a6to limit from how many places one account looks around*\x06nearby0\x01@\x01X\x01r\fcounts_until2\xfa\x05\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:T\x9a\xb5\x18P\b\xaa\x02\x1a/to limit how many locations you can search from*\x06nearby0\x01@\x01X\x01r\fcounts_until2\xfa\x05\n" +
 	"\x06Nearby\x12L\n" +
 	"\x04Show\x12\x1a.kith.v1.ShowNearbyRequest\x1a\x1b.kith.v1.ShowNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12L\n" +
 	"\x04Move\x12\x1a.kith.v1.MoveNearbyRequest\x1a\x1b.kith.v1.MoveNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12O\n" +

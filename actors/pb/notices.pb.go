@@ -24,23 +24,23 @@ const (
 type PostNotice_Why int32
 
 const (
-	PostNotice_WHY_UNSPECIFIED PostNotice_Why = 0
-	PostNotice_COMMENTED       PostNotice_Why = 1 // On the user's post.
-	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
-	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
-	// The post is a meetup for which the user has answered.
-	PostNotice_SEATED               PostNotice_Why = 4 // They have moved up from the waiting list.
-	PostNotice_REMOVED_BY_ORGANISER PostNotice_Why = 5 // By the organiser.
-	PostNotice_RESCHEDULED          PostNotice_Why = 6 // Its time or its place has changed.
-	PostNotice_CANCELLED            PostNotice_Why = 7 // The post may be gone, too.
-	PostNotice_TOMORROW             PostNotice_Why = 8
-	PostNotice_IN_AN_HOUR           PostNotice_Why = 9
-	PostNotice_REMOVAL_DECIDED      PostNotice_Why = 16 // The post is an album, and a removal request of the user has ended: see Albums.RequestRemoval.
-	PostNotice_REMOVAL_REQUESTED    PostNotice_Why = 17 // The post is an album, and the user can answer a removal request.
-	// These have no post.
-	PostNotice_ASKED_TO_JOIN PostNotice_Why = 32 // Somebody waits for the user to let them into the tribe.
-	PostNotice_REPORTED      PostNotice_Why = 33 // A report waits for the user, who is a moderator.
-	PostNotice_DISSOLVED     PostNotice_Why = 34 // The tribe is in its last days, or has ended.
+	PostNotice_WHY_UNSPECIFIED      PostNotice_Why = 0
+	PostNotice_COMMENTED            PostNotice_Why = 1 // The user's post received a comment.
+	PostNotice_REPLIED              PostNotice_Why = 2 // The user's comment received a reply.
+	PostNotice_MENTIONED            PostNotice_Why = 3 // The user was mentioned in the post or a comment.
+	PostNotice_SEATED               PostNotice_Why = 4 // The user moved from a meetup's waitlist to a seat.
+	PostNotice_REMOVED_BY_ORGANISER PostNotice_Why = 5 // The organizer removed the user from a meetup.
+	PostNotice_RESCHEDULED          PostNotice_Why = 6 // A meetup's time or location changed.
+	PostNotice_CANCELLED            PostNotice_Why = 7 // A meetup was canceled. Its post may have been deleted.
+	// A meetup starts in one day.
+	PostNotice_TOMORROW PostNotice_Why = 8
+	// A meetup starts in one hour.
+	PostNotice_IN_AN_HOUR        PostNotice_Why = 9
+	PostNotice_REMOVAL_DECIDED   PostNotice_Why = 16 // The user's removal request in an album was closed. See Albums.RequestRemoval.
+	PostNotice_REMOVAL_REQUESTED PostNotice_Why = 17 // An album has a removal request for the user to decide.
+	PostNotice_ASKED_TO_JOIN     PostNotice_Why = 32 // The tribe has a join request for the user to review.
+	PostNotice_REPORTED          PostNotice_Why = 33 // The tribe has a report for the user to review.
+	PostNotice_DISSOLVED         PostNotice_Why = 34 // The tribe was dissolved, and may still be in its grace period.
 )
 
 // Enum value maps for PostNotice_Why.
@@ -188,7 +188,8 @@ func (x *ActivityResponse) GetNotices() []*PostNotice {
 	return nil
 }
 
-// MarkActivitySeenRequest names a post or, without a seq, what concerns a tribe as a whole. Without both, all notices are marked.
+// MarkActivitySeenRequest selects the notices to mark as read. Set `conversation_id` and `seq` for one
+// post, only `conversation_id` for notices about the tribe itself, or neither for all notices.
 type MarkActivitySeenRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -293,8 +294,8 @@ type NotifyOfPostRequest struct {
 	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	Date           uint32                 `protobuf:"varint,5,opt,name=date,proto3" json:"date,omitempty"`
 	Comment        uint64                 `protobuf:"varint,6,opt,name=comment,proto3" json:"comment,omitempty"`
-	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // The post or the comment is gone, or what was said of the tribe is no longer true.
-	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                // Who has caused it, if that is not the caller.
+	Withdrawn      bool                   `protobuf:"varint,7,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Withdraws the cause, because it was deleted or no longer applies.
+	By             string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`                // The ID of the user who caused the notice. Defaults to the caller.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -421,11 +422,12 @@ func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{5}
 }
 
-// ActivityChanged is sent when one of the user's notices is new, has changed or is withdrawn, and when some were marked as read.
+// ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
+// notices are marked as read.
 type ActivityChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Unread        uint32                 `protobuf:"varint,1,opt,name=unread,proto3" json:"unread,omitempty"` // Number of unread notices.
-	Notice        *PostNotice            `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"`  // Absent: some were marked as read.
+	Notice        *PostNotice            `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"`  // The changed notice. Unset if notices were marked as read.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -474,21 +476,22 @@ func (x *ActivityChanged) GetNotice() *PostNotice {
 	return nil
 }
 
-// A PostNotice says that something at a post, or in a tribe, concerns the user. It names nobody: read the post and its comments.
-// There is one for each post, each date of a meetup, and each thing that can happen to a tribe.
+// A PostNotice is an entry in a user's activity list. There is one notice per post, per meetup date and
+// per kind of tribe activity. It does not identify who caused it; fetch the post and its comments for
+// details.
 type PostNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // Of the post; 0: it is about the tribe.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`                                             // The post's seq. Zero if the notice is about the tribe itself.
 	Why            PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Unread         bool                   `protobuf:"varint,5,opt,name=unread,proto3" json:"unread,omitempty"`
-	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"`           // Of the meetup; 0: it is about none.
-	Comment        uint64                 `protobuf:"varint,7,opt,name=comment,proto3" json:"comment,omitempty"`     // Seq of the comment in its thread; 0: it is about none.
-	Withdrawn      bool                   `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Its causes are gone, and List leaves it out.
-	// Only the server has these.
+	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"`           // The number of the meetup date, or zero.
+	Comment        uint64                 `protobuf:"varint,7,opt,name=comment,proto3" json:"comment,omitempty"`     // The comment's seq in its thread, or zero.
+	Withdrawn      bool                   `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Whether the notice no longer applies. List omits withdrawn notices.
+	// `causes` and `alert_at` are internal, and are never sent to clients.
 	Causes        []*PostNotice_Cause `protobuf:"bytes,9,rep,name=causes,proto3" json:"causes,omitempty"`
-	AlertAt       int64               `protobuf:"varint,10,opt,name=alert_at,json=alertAt,proto3" json:"alert_at,omitempty"` // When devices were last alerted, or will be, in Unix milliseconds.
+	AlertAt       int64               `protobuf:"varint,10,opt,name=alert_at,json=alertAt,proto3" json:"alert_at,omitempty"` // The time of the latest or next scheduled alert, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,7 +596,7 @@ func (x *PostNotice) GetAlertAt() int64 {
 	return 0
 }
 
-// UnseenAlerts has the times for which the user's devices were alerted lately, and at which the user has not looked.
+// UnseenAlerts records the recent alerts that the user has not yet seen, for rate limiting.
 type UnseenAlerts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Alerts        []*UnseenAlerts_Alert  `protobuf:"bytes,1,rep,name=alerts,proto3" json:"alerts,omitempty"`
@@ -646,13 +649,13 @@ func (x *UnseenAlerts) GetEndsAt() int64 {
 	return 0
 }
 
-// A Cause is one of the things for which a notice stands.
+// A Cause is one of the actions that a notice aggregates.
 type PostNotice_Cause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Why           PostNotice_Why         `protobuf:"varint,1,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	Comment       uint64                 `protobuf:"varint,2,opt,name=comment,proto3" json:"comment,omitempty"`
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`     // Unix milliseconds.
-	Mark          uint32                 `protobuf:"varint,4,opt,name=mark,proto3" json:"mark,omitempty"` // Of whoever has caused it, if a block withdraws it: enough to recognise them, too little to find them.
+	Mark          uint32                 `protobuf:"varint,4,opt,name=mark,proto3" json:"mark,omitempty"` // A short hash of the acting user, set if blocking them should withdraw the cause.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -720,8 +723,8 @@ type UnseenAlerts_Alert struct {
 	At             int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"` // Replies count as comments.
-	Mark           uint32                 `protobuf:"varint,5,opt,name=mark,proto3" json:"mark,omitempty"`                           // As in PostNotice.Cause.
+	Why            PostNotice_Why         `protobuf:"varint,4,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"` // REPLIED is stored as COMMENTED.
+	Mark           uint32                 `protobuf:"varint,5,opt,name=mark,proto3" json:"mark,omitempty"`                           // See PostNotice.Cause.mark.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -817,7 +820,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x14NotifyOfPostResponse\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
-	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xb8\x06\n" +
+	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xaa\x06\n" +
 	"\n" +
 	"PostNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -853,7 +856,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x11REMOVAL_REQUESTED\x10\x11\x12\x11\n" +
 	"\rASKED_TO_JOIN\x10 \x12\f\n" +
 	"\bREPORTED\x10!\x12\r\n" +
-	"\tDISSOLVED\x10\":|\x9a\xb5\x18x\b\x84\x03\x1a3to tell the user who has answered or mentioned them*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xb8\x02\n" +
+	"\tDISSOLVED\x10\":n\x9a\xb5\x18j\b\x84\x03\x1a%to notify you of replies and mentions*\x0eposts/activity0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x01b\factivity_ttlr\x02at\"\xa9\x02\n" +
 	"\fUnseenAlerts\x123\n" +
 	"\x06alerts\x18\x01 \x03(\v2\x1b.kith.v1.UnseenAlerts.AlertR\x06alerts\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x1a\x91\x01\n" +
@@ -862,7 +865,7 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
 	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
-	"\x04mark\x18\x05 \x01(\rR\x04mark:F\x9a\xb5\x18B\b\x85\x03\x1a.to keep anybody from ringing a phone all night0\x01@\x01X\x01r\aends_at2\x83\x02\n" +
+	"\x04mark\x18\x05 \x01(\rR\x04mark:7\x9a\xb5\x183\b\x85\x03\x1a\x1fto limit repeated notifications0\x01@\x01X\x01r\aends_at2\x83\x02\n" +
 	"\aNotices\x12H\n" +
 	"\x04List\x12\x18.kith.v1.ActivityRequest\x1a\x19.kith.v1.ActivityResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12[\n" +
 	"\bMarkSeen\x12 .kith.v1.MarkActivitySeenRequest\x1a!.kith.v1.MarkActivitySeenResponse\"\n" +

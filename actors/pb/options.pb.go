@@ -29,15 +29,14 @@ const (
 	Kind_KIND_UNSPECIFIED Kind = 0
 	Kind_USER             Kind = 1
 	Kind_CONVERSATION     Kind = 2
-	// A receiver outside of this server. Tasks are sent there, in order for each entity that
-	// sends them.
+	// A consumer or an external server. It receives each entity's tasks in order.
 	Kind_OUTSIDE Kind = 3
-	// A name that is independent of the user who has it: a username, or a device that several
-	// users may have.
+	// An identifier that exists independently of its owner, such as a username or a device that several
+	// users may share.
 	Kind_NAME Kind = 4
-	// A district of the map, which knows who is shown there.
+	// A district of the map, which indexes the users shown in it.
 	Kind_CELL Kind = 5
-	// A meeting point, at which the words of phones that have met wait for each other.
+	// A meeting point, which matches the encounter tokens that two phones report.
 	Kind_MEETING Kind = 6
 )
 
@@ -143,14 +142,13 @@ func (Class) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{1}
 }
 
-// Erase determines what happens to a row when the person it is about is erased.
+// Erase determines what happens to a row when the user it is about is erased.
 type Erase int32
 
 const (
 	Erase_ERASE_UNSPECIFIED Erase = 0
 	Erase_DELETE            Erase = 1 // The row is deleted.
-	// The row is kept. It contains only numbers of people, which then no longer refer to
-	// anybody.
+	// The row is kept. It refers to users only by number, and erasure unlinks the number from the user.
 	Erase_KEEP Erase = 3
 )
 
@@ -195,17 +193,17 @@ func (Erase) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
 }
 
-// A Scope is something that a server key may do.
+// A Scope is a permission of a server key.
 type Op_Scope int32
 
 const (
 	Op_SCOPE_UNSPECIFIED Op_Scope = 0
-	Op_READ              Op_Scope = 1 // Read what a user can read.
-	Op_WRITE             Op_Scope = 2 // Do what a user can do, except what USERS and SIGN_IN allow.
+	Op_READ              Op_Scope = 1 // Read any data that a user can read.
+	Op_WRITE             Op_Scope = 2 // Perform a user's actions, except those that require USERS or SIGN_IN.
 	Op_USERS             Op_Scope = 3 // Create, rename, sign out and delete users.
 	Op_SYSTEM            Op_Scope = 4 // Send messages as the system.
-	Op_MODERATE          Op_Scope = 5 // Delete messages, remove members, suspend and mark people.
-	Op_SIGN_IN           Op_Scope = 6 // Set credentials and issue tokens. That opens every account, also after the key has ended.
+	Op_MODERATE          Op_Scope = 5 // Delete messages, remove members, and suspend or mark users.
+	Op_SIGN_IN           Op_Scope = 6 // Set credentials and issue tokens. This grants access to any account that can outlast the key.
 )
 
 // Enum value maps for Op_Scope.
@@ -257,7 +255,7 @@ func (Op_Scope) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// Part is a part of a row's key. Keys are sorted by their parts, the first one first.
+// Part is a component of a row's key. Keys sort by their parts, from left to right.
 type Table_Part int32
 
 const (
@@ -266,10 +264,10 @@ const (
 	Table_MEMBER           Table_Part = 2  // 32 bits: the number of a member in this conversation.
 	Table_USER             Table_Part = 3  // 64 bits: the number of a user.
 	Table_CONVERSATION     Table_Part = 4  // 64 bits
-	Table_HOUR             Table_Part = 5  // 32 bits: a time, in steps of eight hours.
+	Table_HOUR             Table_Part = 5  // 32 bits: an 8-hour time bucket.
 	Table_NUMBER           Table_Part = 6  // 64 bits
 	Table_SMALL            Table_Part = 7  // 32 bits: a number.
-	Table_TEXT             Table_Part = 8  // Ends with a zero byte.
+	Table_TEXT             Table_Part = 8  // A NUL-terminated string.
 	Table_ENTITY           Table_Part = 9  // Tenant, kind and number of any entity.
 	Table_REST             Table_Part = 10 // All remaining bytes.
 )
@@ -336,10 +334,10 @@ type Table_Retention int32
 
 const (
 	Table_RETENTION_UNSPECIFIED Table_Retention = 0
-	Table_WITH_ENTITY           Table_Retention = 1 // Together with the entity that the row belongs to.
-	Table_WITH_MESSAGE          Table_Retention = 2 // Together with the message whose seq is in the key.
-	// A time after it was written. The key begins with HOUR, so that old rows are deleted as one
-	// range.
+	Table_WITH_ENTITY           Table_Retention = 1 // Deleted with its entity.
+	Table_WITH_MESSAGE          Table_Retention = 2 // Deleted with the message whose seq is in the key.
+	// Deleted a fixed time after it is written. The key must start with HOUR, so that expired rows form
+	// one range.
 	Table_FOR_A_TIME Table_Retention = 3
 )
 
@@ -390,62 +388,63 @@ func (Table_Retention) EnumDescriptor() ([]byte, []int) {
 type Op struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	On    Kind                   `protobuf:"varint,1,opt,name=on,proto3,enum=kith.v1.Kind" json:"on,omitempty"`
-	// The field of the request that names the entity: a uint64 for a CONVERSATION, and a string
-	// with the subject of the token for a USER, or its number if the method is internal. Default: the caller, and for a NAME the tenant itself.
+	// The request field that identifies the target entity. For a CONVERSATION it is a uint64. For a USER it
+	// is the user id, or optionally the user number in an internal method. The default target is the caller,
+	// or the tenant itself for a NAME.
 	To string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	// The method creates its entity. The number of the entity is computed from (tenant, user,
-	// device, request id), so that a retry does not create a second one, and from the store's
-	// secret, so that nobody else can compute it.
+	// The method creates its entity. The entity's number is derived from the tenant, user, device and
+	// request id, so retries are idempotent. It is keyed with the store's secret, so it cannot be guessed.
 	Creates bool `protobuf:"varint,3,opt,name=creates,proto3" json:"creates,omitempty"`
-	// The field of the request that names a second user. The entity is the direct conversation
-	// of the caller and that user.
+	// The request field that identifies a second user. The target is the caller's direct conversation with
+	// that user.
 	Pair string `protobuf:"bytes,4,opt,name=pair,proto3" json:"pair,omitempty"`
-	// Clients cannot call it: it is refused over WebSocket and HTTP. Only the server itself
-	// calls it.
+	// Clients cannot call the method. Only the server can, unless `as_tenant` is set.
 	Internal bool `protobuf:"varint,5,opt,name=internal,proto3" json:"internal,omitempty"`
-	// The method frees disk space, writes almost nothing, or protects somebody. It is still allowed when the disk is
-	// nearly full, because reading goes on, too.
+	// The method is allowed even when the disk is nearly full. Set it if the method frees space, writes
+	// almost nothing, or protects a user, since data remains readable on a full disk.
 	Frees bool `protobuf:"varint,6,opt,name=frees,proto3" json:"frees,omitempty"`
-	// Minimum time in milliseconds between two calls by the same caller to the same entity.
-	// Earlier calls are answered but have no effect. Calls that end a state (see `ends`) always
-	// have an effect.
+	// The minimum interval, in milliseconds, between a caller's calls to one entity. Calls that arrive
+	// sooner succeed but have no effect. A call that ends a state (see `ends`) is exempt.
 	PaceMs uint32 `protobuf:"varint,7,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
 	Since  uint32 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`
-	// The method is allowed for a device even if other devices of the same user have used up the
-	// user's request limit, because one of those devices may be stolen. Nor does it wait for work that they have set off.
+	// A device can call the method even if the user's other devices have exhausted the rate limit or built
+	// up a backlog. This keeps a stolen device from blocking it.
 	Urgent bool `protobuf:"varint,9,opt,name=urgent,proto3" json:"urgent,omitempty"`
-	// Over HTTP, the method is allowed for people who do not meet a requirement yet (see
-	// Devices.Requirements): what they need to meet it, and their rights, such as to sign out, to
-	// withdraw a consent, to export their data or to delete it.
+	// Users with unmet requirements (see Devices.Requirements) can call the method over HTTP. Set it on
+	// methods that meet a requirement or exercise a user's rights, such as signing out, withdrawing consent,
+	// and exporting or deleting data.
 	Always bool `protobuf:"varint,10,opt,name=always,proto3" json:"always,omitempty"`
-	// The entity is the page of a person, a CONVERSATION: of the user whom `to` names, by default of
-	// the caller. The method need not check whether the page exists yet.
+	// The target is the page (a CONVERSATION) of the user in `to`, or of the caller by default. The method
+	// need not check whether the page exists yet.
 	Page bool `protobuf:"varint,11,opt,name=page,proto3" json:"page,omitempty"`
-	// The gateway answers the method itself, over HTTP only, because it needs what a Step does not
-	// have: a secret key, random numbers, much time or the network. It has no `on`.
+	// The gateway handles the method, over HTTP only. Use this for work that a Step cannot do: secret keys,
+	// randomness, slow computation or network access. Omit `on`.
 	Gateway bool `protobuf:"varint,12,opt,name=gateway,proto3" json:"gateway,omitempty"`
 	Open    bool `protobuf:"varint,13,opt,name=open,proto3" json:"open,omitempty"` // With `gateway`: the method needs no token.
-	// A server key with this scope may call the method as the tenant, also if it is internal.
+	// A server key with this scope can call the method as the tenant, even if it is internal.
 	AsTenant Op_Scope `protobuf:"varint,14,opt,name=as_tenant,json=asTenant,proto3,enum=kith.v1.Op_Scope" json:"as_tenant,omitempty"`
 	// A server key needs this scope to call the method as a user. Default: READ for a query, WRITE for
 	// a command.
 	AsUser Op_Scope `protobuf:"varint,15,opt,name=as_user,json=asUser,proto3,enum=kith.v1.Op_Scope" json:"as_user,omitempty"`
-	// A small request makes the method fetch up to so much data. While it runs, that counts against the
-	// memory of its caller, so that only a few run before their cost is known.
+	// The most data, in KiB, that one call can load. It is reserved from the caller's memory budget while
+	// the call runs, which limits concurrency before the real cost is known.
 	ReservesKib uint32 `protobuf:"varint,16,opt,name=reserves_kib,json=reservesKib,proto3" json:"reserves_kib,omitempty"`
-	// The command has no request_id, because its request could be guessed from the hash that is kept to
-	// recognise a retry. It must do no harm to run it twice.
+	// The command has no request_id, because the hash stored for retries could be brute-forced to reveal the
+	// request. The command must be safe to run twice.
 	NoRequestId bool `protobuf:"varint,17,opt,name=no_request_id,json=noRequestId,proto3" json:"no_request_id,omitempty"`
-	// The entity is the thread of a post, a CONVERSATION. `to` names the tribe or the page, and the field `seq` the
-	// post. The method must check whether the thread exists yet.
+	// The target is a post's comment thread (a CONVERSATION). `to` identifies the tribe or page, and the
+	// field `seq` identifies the post. The method must check whether the thread exists yet.
 	Thread bool `protobuf:"varint,18,opt,name=thread,proto3" json:"thread,omitempty"`
-	// The field of the request with a text that may be a username, where the reply shows whether somebody has it. Such
-	// requests have a limit of their own. Those with a cursor do not count, so they must not show it.
+	// The request field that can contain a username, if the response reveals whether that username is taken.
+	// Such requests have a separate rate limit. Requests with a cursor are exempt, so they must not reveal
+	// it.
 	UsernameField string `protobuf:"bytes,19,opt,name=username_field,json=usernameField,proto3" json:"username_field,omitempty"`
-	// The method is refused as overloaded while many tells of its entity wait for one receiver. It is for methods with which
-	// any member adds to these, so that a ban does not wait behind them. As a timer, it waits while its entity has many undelivered tells.
+	// The method fails with `overloaded` while its entity has a backlog of tells for one receiver. Set it if
+	// any member can add to that backlog, so that urgent tells such as bans are not delayed. As a timer, the
+	// method is deferred while its entity has many undelivered tells.
 	Yields bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
-	// A person sets the query off by typing. Such queries share a limit of their own, so that they keep nobody from reading.
+	// The query runs as the user types. Such queries share a separate rate limit, so that they do not block
+	// other reads.
 	Searches      bool `protobuf:"varint,21,opt,name=searches,proto3" json:"searches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -693,24 +692,25 @@ func (x *EventType) GetSince() uint32 {
 type Table struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Number    uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Key       []Table_Part           `protobuf:"varint,9,rep,packed,name=key,proto3,enum=kith.v1.Table_Part" json:"key,omitempty"` // Empty: the table has one row.
+	Key       []Table_Part           `protobuf:"varint,9,rep,packed,name=key,proto3,enum=kith.v1.Table_Part" json:"key,omitempty"` // Empty for a single-row table.
 	Names     []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`                            // Names of the key's parts, if their types do not explain them.
 	Retention Table_Retention        `protobuf:"varint,11,opt,name=retention,proto3,enum=kith.v1.Table_Retention" json:"retention,omitempty"`
-	Keep      string                 `protobuf:"bytes,12,opt,name=keep,proto3" json:"keep,omitempty"` // The policy key that sets this time.
-	// For tables with few rows for each entity: the field with the time, in Unix milliseconds, from
-	// which `keep` counts. Without `keep`, the row is deleted at this time. 0: it stays.
+	Keep      string                 `protobuf:"bytes,12,opt,name=keep,proto3" json:"keep,omitempty"` // The policy key that sets the rows' TTL.
+	// The timestamp field, in Unix milliseconds, from which `keep` is measured. Without `keep`, it is the
+	// expiry time itself. A row with a zero timestamp never expires. Use it only for tables with few rows
+	// per entity.
 	At string `protobuf:"bytes,14,opt,name=at,proto3" json:"at,omitempty"`
-	// The field that contains the user id or the member number of the person that the row is
-	// about, if the key does not contain it. If neither does, the row is about the user whose
-	// entity it belongs to.
+	// The field with the id or member number of the user that the row is about, if the key does not identify
+	// them. By default, a row is about the user whose entity stores it.
 	Person string `protobuf:"bytes,13,opt,name=person,proto3" json:"person,omitempty"`
-	// The person whom the key names as a user has sent the row from outside. So it is in their copy also if they have never been a member.
+	// The user in the key submitted the row from outside the conversation, so their data export includes it
+	// even if they were never a member.
 	Submitted bool   `protobuf:"varint,20,opt,name=submitted,proto3" json:"submitted,omitempty"`
 	Purpose   string `protobuf:"bytes,3,opt,name=purpose,proto3" json:"purpose,omitempty"` // The purpose for which the data is stored.
-	Export    string `protobuf:"bytes,5,opt,name=export,proto3" json:"export,omitempty"`   // The place in that person's data export; empty: it is not exported.
+	Export    string `protobuf:"bytes,5,opt,name=export,proto3" json:"export,omitempty"`   // The path in the user's data export. If empty, the table is not exported.
 	Erase     Erase  `protobuf:"varint,6,opt,name=erase,proto3,enum=kith.v1.Erase" json:"erase,omitempty"`
-	// The table has a field `fixed64 revision` with a number up to 15: the commit that last wrote
-	// the row. Queries can read it. A command reads 0 and must not change it.
+	// Each row stores the number of the commit that last wrote it, in a field `fixed64 revision` numbered 15
+	// or lower. Queries can read the field. Commands see 0, and must not set it.
 	Revisioned    bool   `protobuf:"varint,7,opt,name=revisioned,proto3" json:"revisioned,omitempty"`
 	Since         uint32 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -930,9 +930,9 @@ var (
 
 // Extension fields to descriptorpb.FieldOptions.
 var (
-	// The field is never stored with the event. When the event is delivered, the field is filled
-	// from the history event whose seq is in the named field: with its field of the same type
-	// or, for a string, with the user id of its author. So a body is stored in only one row.
+	// The field is not stored, but filled in on delivery from the history event whose seq is in the named
+	// field. A message field receives that event's body, and a string field its author's user id. This keeps
+	// each body in a single row.
 	//
 	// optional string joined = 50004;
 	E_Joined = &file_actors_pb_options_proto_extTypes[4]
@@ -941,9 +941,8 @@ var (
 	//
 	// repeated string wrote = 50005;
 	E_Wrote = &file_actors_pb_options_proto_extTypes[5]
-	// The field of a row is left out of the data export of the person whom the row is about: it
-	// says what somebody else has decided, or would help a thief. Outside of their own entity, a row
-	// with nothing else is left out, too.
+	// The field is omitted from data exports, because it reveals another user's decision or would help an
+	// account thief. Outside the user's own entity, a row with only withheld fields is omitted entirely.
 	//
 	// optional bool withheld = 50006;
 	E_Withheld = &file_actors_pb_options_proto_extTypes[6]
@@ -951,8 +950,8 @@ var (
 
 // Extension fields to descriptorpb.EnumValueOptions.
 var (
-	// The value ends a state. A call with this value always has an effect, however soon it
-	// follows the previous call; otherwise others would continue to see the old state.
+	// The value ends a state, such as typing. A call with this value bypasses `pace_ms`, so that other users
+	// do not keep seeing the old state.
 	//
 	// optional bool ends = 50005;
 	E_Ends = &file_actors_pb_options_proto_extTypes[7]

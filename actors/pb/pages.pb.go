@@ -155,8 +155,8 @@ func (x *GetPageRequest) GetUserId() string {
 
 type GetPageResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: the caller does not follow the person, or has no page yet.
-	Asked          bool                   `protobuf:"varint,2,opt,name=asked,proto3" json:"asked,omitempty"`                                         // The caller has asked to follow the person.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The page's ID. Zero unless the page exists and the caller owns or follows it.
+	Asked          bool                   `protobuf:"varint,2,opt,name=asked,proto3" json:"asked,omitempty"`                                         // Whether the caller has a pending follow request.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -209,8 +209,8 @@ type FollowRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId    string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// A group that the caller shares with the person. People who share one may be allowed more. 0:
-	// none.
+	// Optional. The ID of a group that the caller shares with the user, whose privacy settings may allow
+	// more to acquaintances.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -269,7 +269,7 @@ func (x *FollowRequest) GetConversationId() uint64 {
 
 type FollowResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // 0: a request was sent, and the person decides.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The page's ID. Zero if a follow request was sent instead.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -401,8 +401,8 @@ func (*UnfollowResponse) Descriptor() ([]byte, []int) {
 
 type ListFollowRequestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -453,8 +453,8 @@ func (x *ListFollowRequestsRequest) GetLimit() uint32 {
 
 type ListFollowRequestsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*PendingFollower     `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	People        []*PendingFollower     `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In a stable but arbitrary order.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -770,9 +770,9 @@ func (*RemoveFollowerResponse) Descriptor() ([]byte, []int) {
 type ListFollowersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in FollowRequest.
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The profile's page size is the default and the maximum.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // See FollowRequest.conversation_id.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The page size. The tenant's policy sets the default and maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -837,8 +837,8 @@ func (x *ListFollowersRequest) GetLimit() uint32 {
 
 type ListFollowersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // In the order of their user numbers.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                  // Empty: this is the last page.
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // In a stable but arbitrary order.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                  // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -890,9 +890,9 @@ func (x *ListFollowersResponse) GetCursor() string {
 type ListFollowedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in FollowRequest.
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The profile's page size is the default and the maximum.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // See FollowRequest.conversation_id.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`                                        // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                         // The page size. The tenant's policy sets the default and maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -958,7 +958,7 @@ func (x *ListFollowedRequest) GetLimit() uint32 {
 type ListFollowedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // In no particular order.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                  // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                  // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1010,8 +1010,8 @@ func (x *ListFollowedResponse) GetCursor() string {
 type CheckPageAccessRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // As in FollowRequest.
-	Generation     uint32                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`                               // Of the page that asks. It makes a question from before a block another one.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // See FollowRequest.conversation_id.
+	Generation     uint32                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"`                               // The page's block count. It prevents reusing a response from before a block.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1069,10 +1069,10 @@ func (x *CheckPageAccessRequest) GetGeneration() uint32 {
 
 type CheckPageAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"` // The caller may follow the person at once.
-	Asks          bool                   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`       // The person receives a request. Neither: they hear nothing.
-	Sees          bool                   `protobuf:"varint,3,opt,name=sees,proto3" json:"sees,omitempty"`       // The caller may see who follows the person.
-	Avoids        bool                   `protobuf:"varint,4,opt,name=avoids,proto3" json:"avoids,omitempty"`   // The caller has blocked the person.
+	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"` // The caller may follow without approval.
+	Asks          bool                   `protobuf:"varint,2,opt,name=asks,proto3" json:"asks,omitempty"`       // The caller may send a request. If both are false, the request is silently dropped.
+	Sees          bool                   `protobuf:"varint,3,opt,name=sees,proto3" json:"sees,omitempty"`       // The caller may list the user's followers.
+	Avoids        bool                   `protobuf:"varint,4,opt,name=avoids,proto3" json:"avoids,omitempty"`   // The caller has blocked the user.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1402,7 +1402,7 @@ func (*LinkPageResponse) Descriptor() ([]byte, []int) {
 type ApplyPageBlockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Owner         string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The other person.
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The follower or requester.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1489,7 +1489,7 @@ func (*ApplyPageBlockResponse) Descriptor() ([]byte, []int) {
 
 type ReviewFollowersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Followers     bool                   `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"` // The requests are done.
+	Followers     bool                   `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"` // Scan followers instead of requests. This is the second phase.
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1818,7 +1818,7 @@ func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
 // PageOpened is the first event of a page.
 type PageOpened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Its owner.
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The page's owner.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1860,8 +1860,8 @@ func (x *PageOpened) GetUserId() string {
 	return ""
 }
 
-// FollowersChanged tells the devices of a page's owner how many people follow them and have asked
-// for it. Changes of a few seconds are told together.
+// FollowersChanged is sent to a page's owner when their number of followers or pending follow requests
+// changes. Changes are batched for up to 3 seconds.
 type FollowersChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Followers     uint32                 `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"`
@@ -1914,8 +1914,8 @@ func (x *FollowersChanged) GetRequests() uint32 {
 	return 0
 }
 
-// A PendingFollower is somebody who waits for the owner of the page to accept them. It is not in their
-// copy, because it exists only while the owner hears of the request.
+// A PendingFollower is a follow request that is waiting for the page owner's approval. It is excluded from
+// the requester's data export, which would otherwise reveal whether the request was delivered.
 type PendingFollower struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1968,12 +1968,12 @@ func (x *PendingFollower) GetAt() int64 {
 	return 0
 }
 
-// A PageAccess has what became of somebody who wants to follow the owner of the page.
+// A PageAccess stores the state of one user's attempts to follow the page.
 type PageAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Asked         bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"`     // They have sent a request.
-	Quiet         bool                   `protobuf:"varint,2,opt,name=quiet,proto3" json:"quiet,omitempty"`     // The owner does not hear of the request, or has declined it.
-	Refused       bool                   `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"` // The owner has declined or removed them, and hears less of them from then on.
+	Asked         bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"`     // The user has sent a follow request.
+	Quiet         bool                   `protobuf:"varint,2,opt,name=quiet,proto3" json:"quiet,omitempty"`     // The request was dropped or declined, so the owner does not see it.
+	Refused       bool                   `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"` // The owner declined or removed the user, which restricts later attempts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2029,7 +2029,7 @@ func (x *PageAccess) GetRefused() bool {
 	return false
 }
 
-// PageBlockCount counts how often the owner of a page and somebody else were parted by a block.
+// PageBlockCount counts the blocks applied to a page. Follow uses it to detect a concurrent block.
 type PageBlockCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
@@ -2074,7 +2074,7 @@ func (x *PageBlockCount) GetCount() uint32 {
 	return 0
 }
 
-// A FollowedPerson person is somebody whose page the user follows.
+// A FollowedPerson records a page that the user follows, and its owner.
 type FollowedPerson struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2119,11 +2119,11 @@ func (x *FollowedPerson) GetUserId() string {
 	return ""
 }
 
-// FollowCounts has the numbers that the user's card shows.
+// FollowCounts stores the follow counts shown on the user's card.
 type FollowCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Followers     uint32                 `protobuf:"varint,1,opt,name=followers,proto3" json:"followers,omitempty"`
-	Requests      uint32                 `protobuf:"varint,2,opt,name=requests,proto3" json:"requests,omitempty"` // From people who want to follow the user.
+	Requests      uint32                 `protobuf:"varint,2,opt,name=requests,proto3" json:"requests,omitempty"` // The number of pending incoming follow requests.
 	Followed      uint32                 `protobuf:"varint,3,opt,name=followed,proto3" json:"followed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2289,23 +2289,23 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x80\x03\x10\x02\x18\x01\"Y\n" +
 	"\x10FollowersChanged\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
-	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"\x81\x01\n" +
+	"\brequests\x18\x02 \x01(\rR\brequests:\v\x92\xb5\x18\a\b\x81\x03\x10\x02\x18\x01\"|\n" +
 	"\x0fPendingFollower\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at:E\x9a\xb5\x18A\b\xf0\x01\x1a3to tell somebody that the user wants to follow them0\x01@\x01J\x01\x03X\x01\"\xb8\x01\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at:@\x9a\xb5\x18<\b\xf0\x01\x1a.to notify someone that you want to follow them0\x01@\x01J\x01\x03X\x01\"\xaa\x01\n" +
 	"\n" +
 	"PageAccess\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x1a\n" +
 	"\x05quiet\x18\x02 \x01(\bB\x04\xb0\xb5\x18\x01R\x05quiet\x12\x1e\n" +
-	"\arefused\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\arefused:X\x9a\xb5\x18T\b\xf1\x01\x1a+to let people follow only those who want it*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"t\n" +
+	"\arefused\x18\x03 \x01(\bB\x04\xb0\xb5\x18\x01R\arefused:J\x9a\xb5\x18F\b\xf1\x01\x1a\x1dto control who can follow you*\x19conversations/<id>/access0\x01@\x01J\x01\x03X\x01\"u\n" +
 	"\x0ePageBlockCount\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\rR\x05count:L\x9a\xb5\x18H\b\xf4\x01\x1a=to notice a block of somebody who is about to follow the user0\x03@\x01X\x01\"k\n" +
+	"\x05count\x18\x01 \x01(\rR\x05count:M\x9a\xb5\x18I\b\xf4\x01\x1a>to apply a block to someone who is just starting to follow you0\x03@\x01X\x01\"k\n" +
 	"\x0eFollowedPerson\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:@\x9a\xb5\x18<\b\xf2\x01\x1a\x1dto list whom the user follows*\x0fpeople/followed0\x01@\x01J\x01\x04X\x01\"\xcb\x01\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:@\x9a\xb5\x18<\b\xf2\x01\x1a\x1dto list the people you follow*\x0fpeople/followed0\x01@\x01J\x01\x04X\x01\"\xaf\x01\n" +
 	"\fFollowCounts\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:e\x9a\xb5\x18a\b\xf3\x01\x1aFto show how many people follow the user, and how many the user follows*\x0epeople/follows0\x01@\x01X\x012\xc5\r\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xc5\r\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +

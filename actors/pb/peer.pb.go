@@ -177,7 +177,7 @@ type PeerEvent struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Of         *PeerRef               `protobuf:"bytes,1,opt,name=of,proto3" json:"of,omitempty"`
 	Type       uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"` // The number in the (event) option of the body's type.
-	Seq        uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`   // 0: a signal.
+	Seq        uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`   // Zero for a signal.
 	Revision   uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	At         int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
 	By         string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
@@ -188,7 +188,7 @@ type PeerEvent struct {
 	Prev       uint64                 `protobuf:"varint,11,opt,name=prev,proto3" json:"prev,omitempty"` // Seq of the previous history event.
 	Author     uint32                 `protobuf:"varint,12,opt,name=author,proto3" json:"author,omitempty"`
 	KeyId      uint64                 `protobuf:"varint,13,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
-	// The audience of the event. An event in a page has none.
+	// Whether the event has an audience. Events read from a log have none.
 	Audience      bool     `protobuf:"varint,14,opt,name=audience,proto3" json:"audience,omitempty"`
 	Users         []uint64 `protobuf:"fixed64,15,rep,packed,name=users,proto3" json:"users,omitempty"`
 	Watchers      bool     `protobuf:"varint,16,opt,name=watchers,proto3" json:"watchers,omitempty"`
@@ -354,16 +354,16 @@ func (x *PeerEvent) GetStub() bool {
 	return false
 }
 
-// A PeerEntry is an entry of a cluster's log: what one commit has written, and what clients hear of it.
+// A PeerEntry is an entry in the replicated log. It holds one commit's writes, replies and events.
 type PeerEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Writes        []byte                 `protobuf:"bytes,1,opt,name=writes,proto3" json:"writes,omitempty"`            // See actors/cluster/entry.go.
-	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`       // 0: no Step has written anything.
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`       // Zero if no Step wrote anything.
 	Written       []uint64               `protobuf:"fixed64,3,rep,packed,name=written,proto3" json:"written,omitempty"` // The numbers of the entities whose rows have changed.
 	Journaled     bool                   `protobuf:"varint,4,opt,name=journaled,proto3" json:"journaled,omitempty"`
 	Outcomes      []*PeerOutcome         `protobuf:"bytes,5,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
-	Roster        []byte                 `protobuf:"bytes,6,opt,name=roster,proto3" json:"roster,omitempty"`           // The members from now on, as JSON; empty: as before.
-	Compare       []uint32               `protobuf:"varint,7,rep,packed,name=compare,proto3" json:"compare,omitempty"` // Each node adds up the rows of these shards.
+	Roster        []byte                 `protobuf:"bytes,6,opt,name=roster,proto3" json:"roster,omitempty"`           // The new cluster membership as JSON, or empty if unchanged.
+	Compare       []uint32               `protobuf:"varint,7,rep,packed,name=compare,proto3" json:"compare,omitempty"` // Shards that each node must checksum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -449,15 +449,15 @@ func (x *PeerEntry) GetCompare() []uint32 {
 
 type PeerOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The ticket of the call; 0: no node waits for an answer.
+	// With `number`, the call's id. Zero if no node awaits a reply.
 	Router  uint64     `protobuf:"fixed64,1,opt,name=router,proto3" json:"router,omitempty"`
 	Number  uint64     `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	Reply   []byte     `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
 	Error   *ErrorInfo `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"`      // Absent if the call succeeded.
 	Cost    []uint64   `protobuf:"varint,7,rep,packed,name=cost,proto3" json:"cost,omitempty"` // Rows, bytes, written bytes, effects and nanoseconds.
-	Awaited bool       `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // Tells are on their way to the entity.
+	Awaited bool       `protobuf:"varint,8,opt,name=awaited,proto3" json:"awaited,omitempty"`  // The entity has undelivered incoming tells.
 	Events  [][]byte   `protobuf:"bytes,9,rep,name=events,proto3" json:"events,omitempty"`     // Each is a PeerEvent.
-	// For each event, 0, or which event of the entry has its audience, from 1.
+	// For each event, the 1-based index of the event in this entry whose audience it shares, or 0.
 	Audiences     []uint32 `protobuf:"varint,10,rep,packed,name=audiences,proto3" json:"audiences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -549,14 +549,14 @@ func (x *PeerOutcome) GetAudiences() []uint32 {
 	return nil
 }
 
-// A PeerMessage is what one node tells another outside of the log.
+// A PeerMessage is sent between nodes outside the replicated log.
 type PeerMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Heartbeat     []byte                 `protobuf:"bytes,1,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"` // As JSON.
 	Moves         []*PeerPresence        `protobuf:"bytes,2,rep,name=moves,proto3" json:"moves,omitempty"`
 	Signals       [][]byte               `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`    // Each is a PeerEvent.
 	After         uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`       // The entry of the log that comes before the signals.
-	Complete      bool                   `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"` // All who were connected when this stream began have been named.
+	Complete      bool                   `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"` // The initial presence snapshot for this stream is complete.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -626,7 +626,7 @@ func (x *PeerMessage) GetComplete() bool {
 	return false
 }
 
-// A PeerPresence says that somebody has come to a node or to a room there, or has left.
+// A PeerPresence reports that a user connected to a node, entered a room, or left either.
 type PeerPresence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`

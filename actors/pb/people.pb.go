@@ -28,7 +28,7 @@ const (
 	Roughly_RECENTLY            Roughly = 1 // Online now, or within the last three days.
 	Roughly_WITHIN_WEEK         Roughly = 2
 	Roughly_WITHIN_MONTH        Roughly = 3
-	Roughly_LONG_AGO            Roughly = 4 // Also for people who have never been online.
+	Roughly_LONG_AGO            Roughly = 4 // More than a month ago, or never.
 )
 
 // Enum value maps for Roughly.
@@ -79,8 +79,8 @@ func (Roughly) EnumDescriptor() ([]byte, []int) {
 type GetPeopleRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	UserIds []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // At most 100.
-	// A group in which the caller sees these people. Who shares a group may see more of each
-	// other. Without it, only their direct conversations count.
+	// A group that the caller shares with these users, which may let the caller see more of their cards. If
+	// unset, only direct conversations are considered.
 	ConversationId uint64 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -174,8 +174,8 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 	return nil
 }
 
-// PersonItem is the card of a person. Everybody gets the names, and whoever may write to them the username. The other fields
-// are also empty if the caller may not see them.
+// PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
+// to callers who may message the user. Other fields are empty if they are unset or hidden from the caller.
 type PersonItem struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	UserId      string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -185,19 +185,19 @@ type PersonItem struct {
 	Avatar      string                 `protobuf:"bytes,7,opt,name=avatar,proto3" json:"avatar,omitempty"`
 	Bio         string                 `protobuf:"bytes,8,opt,name=bio,proto3" json:"bio,omitempty"`
 	Presence    *PersonPresence        `protobuf:"bytes,9,opt,name=presence,proto3" json:"presence,omitempty"`
-	ContactName *ContactName           `protobuf:"bytes,10,opt,name=contact_name,json=contactName,proto3" json:"contact_name,omitempty"` // The name that the caller gave them. Absent: they are not a contact.
+	ContactName *ContactName           `protobuf:"bytes,10,opt,name=contact_name,json=contactName,proto3" json:"contact_name,omitempty"` // The caller's name for this contact. Absent if the user is not a contact.
 	Friend      bool                   `protobuf:"varint,11,opt,name=friend,proto3" json:"friend,omitempty"`
-	Blocked     bool                   `protobuf:"varint,12,opt,name=blocked,proto3" json:"blocked,omitempty"`                      // The caller has blocked them.
-	MayWrite    bool                   `protobuf:"varint,13,opt,name=may_write,json=mayWrite,proto3" json:"may_write,omitempty"`    // False: the caller can only send a request.
-	MayInvite   bool                   `protobuf:"varint,14,opt,name=may_invite,json=mayInvite,proto3" json:"may_invite,omitempty"` // False: the caller can only send an invitation to a group.
-	// There is no such person, or not any more. Only user_id is set.
+	Blocked     bool                   `protobuf:"varint,12,opt,name=blocked,proto3" json:"blocked,omitempty"`                      // True if the caller has blocked this user.
+	MayWrite    bool                   `protobuf:"varint,13,opt,name=may_write,json=mayWrite,proto3" json:"may_write,omitempty"`    // If false, the caller can only send a message request.
+	MayInvite   bool                   `protobuf:"varint,14,opt,name=may_invite,json=mayInvite,proto3" json:"may_invite,omitempty"` // If false, the caller can invite the user to a group but cannot add them directly.
+	// True if the user does not exist or was deleted. Only `user_id` is set.
 	Gone          bool   `protobuf:"varint,15,opt,name=gone,proto3" json:"gone,omitempty"`
 	Gender        string `protobuf:"bytes,16,opt,name=gender,proto3" json:"gender,omitempty"`                              // As in ChangeProfileRequest.
-	Mark          Mark   `protobuf:"varint,17,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"`               // What the operator of the server says about them. Everybody sees it.
-	Followers     uint32 `protobuf:"varint,18,opt,name=followers,proto3" json:"followers,omitempty"`                       // Number of people who follow them. It may be some seconds old.
-	Followed      uint32 `protobuf:"varint,19,opt,name=followed,proto3" json:"followed,omitempty"`                         // Number of people whom they follow.
+	Mark          Mark   `protobuf:"varint,17,opt,name=mark,proto3,enum=kith.v1.Mark" json:"mark,omitempty"`               // A badge or warning assigned by the operator. Visible to everyone.
+	Followers     uint32 `protobuf:"varint,18,opt,name=followers,proto3" json:"followers,omitempty"`                       // The user's follower count. It may lag by a few seconds.
+	Followed      uint32 `protobuf:"varint,19,opt,name=followed,proto3" json:"followed,omitempty"`                         // The number of users that this user follows.
 	PhoneNumber   string `protobuf:"bytes,24,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"` // As in ChangeProfileRequest.
-	Assistant     bool   `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`                       // A model answers for them: see Assistants.
+	Assistant     bool   `protobuf:"varint,25,opt,name=assistant,proto3" json:"assistant,omitempty"`                       // True if this user is an AI assistant. See Assistants.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -365,14 +365,14 @@ func (x *PersonItem) GetAssistant() bool {
 	return false
 }
 
-// PersonPresence is either exact or, if the caller may not see that, rough. People who do not let
-// somebody see theirs get only the rough presence of that person, too.
+// PersonPresence is a user's online status. It is approximate if the user hides their presence from the
+// caller, or if the caller hides theirs from the user.
 type PersonPresence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Online        bool                   `protobuf:"varint,1,opt,name=online,proto3" json:"online,omitempty"`
-	LastSeen      int64                  `protobuf:"varint,2,opt,name=last_seen,json=lastSeen,proto3" json:"last_seen,omitempty"` // Unix milliseconds, rounded down to the minute; 0: never online, or unknown.
+	LastSeen      int64                  `protobuf:"varint,2,opt,name=last_seen,json=lastSeen,proto3" json:"last_seen,omitempty"` // Unix milliseconds, rounded down to the minute. Zero if never online or unknown.
 	Status        string                 `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
-	Roughly       Roughly                `protobuf:"varint,4,opt,name=roughly,proto3,enum=kith.v1.Roughly" json:"roughly,omitempty"` // Set if the presence is rough. The other fields are then empty.
+	Roughly       Roughly                `protobuf:"varint,4,opt,name=roughly,proto3,enum=kith.v1.Roughly" json:"roughly,omitempty"` // The approximate last-seen time. If set, the other fields are empty.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -435,7 +435,7 @@ func (x *PersonPresence) GetRoughly() Roughly {
 	return Roughly_ROUGHLY_UNSPECIFIED
 }
 
-// ContactName is the name that the caller gave somebody. Only the caller sees it.
+// ContactName is the name under which the caller saved a contact. Only the caller sees it.
 type ContactName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FirstName     string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
@@ -488,14 +488,14 @@ func (x *ContactName) GetLastName() string {
 	return ""
 }
 
-// PreviewPersonRequest names a person, or an audience to which a person would belong who has neither been
-// blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
+// PreviewPersonRequest selects the viewer: either a specific user, or a typical member of an audience with
+// no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
 type PreviewPersonRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	As     Audience               `protobuf:"varint,2,opt,name=as,proto3,enum=kith.v1.Audience" json:"as,omitempty"`
-	// A group that the person shares with the caller. Without it, only their direct conversation
-	// counts.
+	// A group that the viewer shares with the caller. If unset, only their direct conversation is
+	// considered.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -599,7 +599,7 @@ func (x *PreviewPersonResponse) GetPerson() *PersonItem {
 type CardRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // A group has confirmed that both are acquainted.
+	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // True if a shared group has confirmed that the two are acquaintances.
 	Direct        bool                   `protobuf:"varint,3,opt,name=direct,proto3" json:"direct,omitempty"`         // The caller's side of their direct conversation is open.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -658,7 +658,7 @@ func (x *CardRequest) GetDirect() bool {
 
 type CardResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Person        *PersonItem            `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"` // Absent: the person does not exist.
+	Person        *PersonItem            `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"` // Absent if the user does not exist.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -704,8 +704,8 @@ type AcquaintedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	OfCaller       bool                   `protobuf:"varint,3,opt,name=of_caller,json=ofCaller,proto3" json:"of_caller,omitempty"` // It is about what they may see of the caller, and not the other way round.
-	ForGroup       bool                   `protobuf:"varint,4,opt,name=for_group,json=forGroup,proto3" json:"for_group,omitempty"` // A group asks its tribe, where only the way in counts then.
+	OfCaller       bool                   `protobuf:"varint,3,opt,name=of_caller,json=ofCaller,proto3" json:"of_caller,omitempty"` // True to check these users' access to the caller, rather than the reverse.
+	ForGroup       bool                   `protobuf:"varint,4,opt,name=for_group,json=forGroup,proto3" json:"for_group,omitempty"` // True if a group is querying its tribe. Only how the members joined is then considered.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -815,7 +815,7 @@ func (x *AcquaintedResponse) GetUserIds() []string {
 type PersonStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Towards       string                 `protobuf:"bytes,2,opt,name=towards,proto3" json:"towards,omitempty"` // A user id that takes the place of the caller.
+	Towards       string                 `protobuf:"bytes,2,opt,name=towards,proto3" json:"towards,omitempty"` // If set, the status is relative to this user ID instead of the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -866,12 +866,12 @@ func (x *PersonStatusRequest) GetTowards() string {
 
 type PersonStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"`       // They have blocked the caller.
-	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // Or frozen.
+	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"`       // True if the user has blocked the caller.
+	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // True if the account is suspended or frozen.
 	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
-	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                // Only of a minor: the caller may write to them.
-	ReclaimedAt   int64                  `protobuf:"varint,5,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"` // When they last took their account back, in Unix milliseconds,
-	ReclaimedBy   string                 `protobuf:"bytes,6,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"`  // and on which device.
+	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                // True if the user is a minor whom the caller may message.
+	ReclaimedAt   int64                  `protobuf:"varint,5,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"` // When the user last recovered their account, in Unix milliseconds.
+	ReclaimedBy   string                 `protobuf:"bytes,6,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"`  // The device that recovered the account.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1132,7 +1132,7 @@ func (*SpendQuotaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_people_people_proto_rawDescGZIP(), []int{16}
 }
 
-// A DailyQuota is a daily quota of something that the user does: see user.DailyQuota.
+// A DailyQuota stores the user's usage of one daily quota. See user.DailyQuota.
 type DailyQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
@@ -1262,7 +1262,7 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x12SpendQuotaResponse\"\xde\x01\n" +
 	"\n" +
 	"DailyQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xac\x01\x9a\xb5\x18\xa7\x01\b\xb0\x04\x1auto limit how many people the user invites or unblocks, how many messages they forward, and how often invitations ring0\x01@\x01J\x01\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xac\x01\x9a\xb5\x18\xa7\x01\b\xb0\x04\x1auto limit how many people you invite or unblock, how many messages you forward, and how many invitation alerts you get0\x01@\x01J\x01\n" +
 	"R\x04nameX\x01b\x0erequest_windowr\fcounts_until*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +

@@ -25,9 +25,10 @@ type PinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The seq of the message to pin.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PinRequest) Reset() {
@@ -83,7 +84,7 @@ func (x *PinRequest) GetSeq() uint64 {
 
 type PinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the message was already pinned.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the Pinned event, or 0 if the message was already pinned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -125,14 +126,14 @@ func (x *PinResponse) GetSeq() uint64 {
 	return 0
 }
 
-// UnpinRequest unpins one message. Without a seq, it unpins all messages.
 type UnpinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The seq of the message to unpin. Zero unpins all messages.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UnpinRequest) Reset() {
@@ -188,7 +189,7 @@ func (x *UnpinRequest) GetSeq() uint64 {
 
 type UnpinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the message was not pinned.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the Unpinned event, or 0 if nothing changed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -233,7 +234,7 @@ func (x *UnpinResponse) GetSeq() uint64 {
 type ListPinsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Returns pins of messages below this seq; 0: all pins.
+	Before         uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Return only messages with a lower seq. Omit it for the first page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -282,13 +283,12 @@ func (x *ListPinsRequest) GetBefore() uint64 {
 	return 0
 }
 
-// ListPinsResponse contains the pins of the messages that the caller may see, latest message
-// first. Pins that were set while the caller was not a member are left out. A page may end
-// early so that the response does not become too large.
+// ListPinsResponse omits messages that were pinned while the caller was not a member. A page may be cut
+// short to limit its size.
 type ListPinsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pins          []*PinItem             `protobuf:"bytes,1,rep,name=pins,proto3" json:"pins,omitempty"`
-	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"` // There are more pins: set `before` to the seq of the last one.
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"` // Whether there are more pins. To fetch them, set `before` to the last message's seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,7 +340,7 @@ func (x *ListPinsResponse) GetMore() bool {
 type PinItem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Message       *Event                 `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
-	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // User id of the member who pinned it; empty in a tribe, and if members do not see each other.
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`  // The user who pinned the message. Empty in a tribe, or if the caller cannot see the members.
 	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -397,7 +397,7 @@ func (x *PinItem) GetAt() int64 {
 	return 0
 }
 
-// Pinned is sent when a message was pinned.
+// Pinned is sent to a conversation's members when a message is pinned.
 type Pinned struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -442,10 +442,10 @@ func (x *Pinned) GetSeq() uint64 {
 	return 0
 }
 
-// Unpinned is sent when a message is no longer pinned.
+// Unpinned is sent to a conversation's members when one or all messages are unpinned.
 type Unpinned struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message; 0: all messages were unpinned.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the message, or 0 if all messages were unpinned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -581,11 +581,11 @@ const file_actors_feature_pins_pins_proto_rawDesc = "" +
 	"\x06Pinned\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\x80\x01\x10\x02\x18\x01\")\n" +
 	"\bUnpinned\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\x81\x01\x10\x02\x18\x01\"\x90\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\x81\x01\x10\x02\x18\x01\"\x8e\x01\n" +
 	"\rPinnedMessage\x12\x14\n" +
 	"\x02by\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq:G\x9a\xb5\x18C\bX\x1a\x19to keep a message in view*\x17conversations/<id>/pins0\x03@\x01J\x01\x01X\x02j\x02by2\x83\x02\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq:E\x9a\xb5\x18A\bX\x1a\x17to show pinned messages*\x17conversations/<id>/pins0\x03@\x01J\x01\x01X\x02j\x02by2\x83\x02\n" +
 	"\x04Pins\x12K\n" +
 	"\x03Pin\x12\x13.kith.v1.PinRequest\x1a\x14.kith.v1.PinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12S\n" +
 	"\x05Unpin\x12\x15.kith.v1.UnpinRequest\x1a\x16.kith.v1.UnpinResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Y\n" +

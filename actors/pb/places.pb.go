@@ -25,9 +25,9 @@ type PutPlaceRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Latitude       float64                `protobuf:"fixed64,3,opt,name=latitude,proto3" json:"latitude,omitempty"` // Degrees. Both are rounded to five decimals, which is about a metre.
+	Latitude       float64                `protobuf:"fixed64,3,opt,name=latitude,proto3" json:"latitude,omitempty"` // In degrees. Both coordinates are rounded to 5 decimal places, about one meter.
 	Longitude      float64                `protobuf:"fixed64,4,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Until          int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"` // It goes from the map then, in Unix milliseconds, within a year; 0: never.
+	Until          int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"` // When to remove the place, in Unix milliseconds, at most a year ahead. Zero means never.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -267,7 +267,7 @@ func (x *GetPlaceRequest) GetConversationId() uint64 {
 
 type GetPlaceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Place         *Place                 `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"` // Absent: it is not on the map, or does not exist.
+	Place         *Place                 `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"` // Unset if the conversation does not exist, is not on the map, or is hidden from the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,9 +311,9 @@ func (x *GetPlaceResponse) GetPlace() *Place {
 
 type AroundPlacesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	District      uint64                 `protobuf:"varint,1,opt,name=district,proto3" json:"district,omitempty"` // The low 52 bits of an H3 cell of resolution 5: the last 13 of its hexadecimal digits.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`      // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`       // 50 is the default and the maximum.
+	District      uint64                 `protobuf:"varint,1,opt,name=district,proto3" json:"district,omitempty"` // The low 52 bits (the last 13 hex digits) of a resolution 5 H3 cell.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`      // The cursor from the previous page. Omit it for the first page.
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`       // The page size. The default and maximum are 50.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -371,9 +371,10 @@ func (x *AroundPlacesRequest) GetLimit() uint32 {
 
 type AroundPlacesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Those with most members first, roughly. One that grows or shrinks between two pages may be in both or in neither.
+	// Roughly ordered from most to fewest members. A place whose member count changes between requests may
+	// be repeated or skipped.
 	Places        []*Place `protobuf:"bytes,1,rep,name=places,proto3" json:"places,omitempty"`
-	Cursor        string   `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page. A page that is short need not be.
+	Cursor        string   `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Keep paging until it is empty, even after a short page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -502,7 +503,7 @@ func (x *OwnPlacesResponse) GetConversationIds() []uint64 {
 	return nil
 }
 
-// A Place is what everybody can know of a conversation on the map.
+// A Place is the public information about a conversation on the map.
 type Place struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -511,7 +512,7 @@ type Place struct {
 	Members        uint32                 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
 	Latitude       float64                `protobuf:"fixed64,5,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude      float64                `protobuf:"fixed64,6,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Until          int64                  `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: it stays.
+	Until          int64                  `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"` // When the place expires, in Unix milliseconds. Zero means never.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -597,8 +598,8 @@ func (x *Place) GetUntil() int64 {
 
 type RefreshPlaceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Unfit         uint64                 `protobuf:"varint,1,opt,name=unfit,proto3" json:"unfit,omitempty"` // The number of a user who cannot have this place.
-	Gone          bool                   `protobuf:"varint,2,opt,name=gone,proto3" json:"gone,omitempty"`   // The place has gone, and the members do not know it yet.
+	Unfit         uint64                 `protobuf:"varint,1,opt,name=unfit,proto3" json:"unfit,omitempty"` // Removes the place if it was added by the user with this number.
+	Gone          bool                   `protobuf:"varint,2,opt,name=gone,proto3" json:"gone,omitempty"`   // The place was already removed, and the members still need to be notified.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -867,8 +868,8 @@ func (*CountPlaceResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{16}
 }
 
-// PlaceChanged says that the conversation was put on the map, moved or taken off. It does not say where, because events
-// stay: ask Places.Get.
+// PlaceChanged is sent to a conversation's members when it is added to the map, moved or removed. It omits
+// the coordinates to keep them out of the event log; call Places.Get for them.
 type PlaceChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -905,14 +906,15 @@ func (*PlaceChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_places_places_proto_rawDescGZIP(), []int{17}
 }
 
-// PlaceLocation is where a conversation is on the map. The point may be the home of whoever has put it there, so it is their data.
+// PlaceLocation stores a conversation's position on the map. It counts as personal data of the user who
+// added it, because it may be their home.
 type PlaceLocation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Latitude      float64                `protobuf:"fixed64,2,opt,name=latitude,proto3" json:"latitude,omitempty"`
 	Longitude     float64                `protobuf:"fixed64,3,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // Unix milliseconds; 0: it stays.
-	Rank          uint32                 `protobuf:"varint,5,opt,name=rank,proto3" json:"rank,omitempty"`   // Under which its district has it.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // When the place expires, in Unix milliseconds. Zero means never.
+	Rank          uint32                 `protobuf:"varint,5,opt,name=rank,proto3" json:"rank,omitempty"`   // The rank under which the district indexes the place.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -982,7 +984,8 @@ func (x *PlaceLocation) GetRank() uint32 {
 	return 0
 }
 
-// A DistrictPlace is a conversation in a district. Its own row decides whether it still is.
+// A DistrictPlace is a district's index entry for a conversation. It may be stale; the conversation's
+// PlaceLocation row is authoritative.
 type DistrictPlace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1109,15 +1112,15 @@ const file_actors_feature_places_places_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04gone\x18\x02 \x01(\bR\x04gone\"\x14\n" +
 	"\x12CountPlaceResponse\"\x1b\n" +
-	"\fPlaceChanged:\v\x92\xb5\x18\a\b\x80\x04\x10\x02\x18\x01\"\x88\x02\n" +
+	"\fPlaceChanged:\v\x92\xb5\x18\a\b\x80\x04\x10\x02\x18\x01\"\xff\x01\n" +
 	"\rPlaceLocation\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\blatitude\x18\x02 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x03 \x01(\x01R\tlongitude\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
-	"\x04rank\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank:t\x9a\xb5\x18p\b\xb0\x02\x1aBto show a group or a channel on the map, where the user has put it*\x18conversations/<id>/place0\x01@\x01X\x01j\auser_id\"l\n" +
-	"\rDistrictPlace:[\x9a\xb5\x18W\b\xb1\x02\x1a4to list the groups and channels in a part of the map0\x03@\x01J\x02\a\x04R\x04rankR\fconversationX\x01\"c\n" +
-	"\bOwnPlace:W\x9a\xb5\x18S\b\xb2\x02\x1a=to limit how many groups and channels the user has on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xdb\x05\n" +
+	"\x04rank\x18\x05 \x01(\rB\x04\xb0\xb5\x18\x01R\x04rank:k\x9a\xb5\x18g\b\xb0\x02\x1a9to show a group or channel where you placed it on the map*\x18conversations/<id>/place0\x01@\x01X\x01j\auser_id\"e\n" +
+	"\rDistrictPlace:T\x9a\xb5\x18P\b\xb1\x02\x1a-to list the groups and channels in a map area0\x03@\x01J\x02\a\x04R\x04rankR\fconversationX\x01\"^\n" +
+	"\bOwnPlace:R\x9a\xb5\x18N\b\xb2\x02\x1a8to limit how many groups and channels you put on the map*\x06nearby0\x01@\x01J\x01\x04X\x012\xdb\x05\n" +
 	"\x06Places\x12U\n" +
 	"\x03Put\x12\x18.kith.v1.PutPlaceRequest\x1a\x19.kith.v1.PutPlaceResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12b\n" +
 	"\x06Remove\x12\x1b.kith.v1.RemovePlaceRequest\x1a\x1c.kith.v1.RemovePlaceResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Z\n" +

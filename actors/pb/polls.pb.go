@@ -26,14 +26,15 @@ type CreatePollRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Question       string                 `protobuf:"bytes,3,opt,name=question,proto3" json:"question,omitempty"`    // Up to 300 characters.
-	Options        []string               `protobuf:"bytes,4,rep,name=options,proto3" json:"options,omitempty"`      // From 1 to 12, each with up to 100 characters.
-	Anonymous      bool                   `protobuf:"varint,5,opt,name=anonymous,proto3" json:"anonymous,omitempty"` // Nobody can see who voted for which option.
-	Multiple       bool                   `protobuf:"varint,6,opt,name=multiple,proto3" json:"multiple,omitempty"`   // A person can vote for more than one option.
-	Quiz           *PollQuiz              `protobuf:"bytes,7,opt,name=quiz,proto3" json:"quiz,omitempty"`            // The correct option, if the poll is a quiz.
-	// The poll closes after this time; 0: it stays open until somebody closes it.
+	Options        []string               `protobuf:"bytes,4,rep,name=options,proto3" json:"options,omitempty"`      // 1 to 12 options of up to 100 characters each.
+	Anonymous      bool                   `protobuf:"varint,5,opt,name=anonymous,proto3" json:"anonymous,omitempty"` // Whether the voters are hidden from everyone.
+	Multiple       bool                   `protobuf:"varint,6,opt,name=multiple,proto3" json:"multiple,omitempty"`   // Whether users can select several options. Not allowed in a quiz.
+	Quiz           *PollQuiz              `protobuf:"bytes,7,opt,name=quiz,proto3" json:"quiz,omitempty"`            // Makes the poll a quiz, and specifies the correct answer.
+	// The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
+	// open until Close is called.
 	Seconds           uint32   `protobuf:"varint,8,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Readers           *Readers `protobuf:"bytes,9,opt,name=readers,proto3" json:"readers,omitempty"`                                                  // As in SendRequest.
-	AutoDeleteSeconds uint32   `protobuf:"varint,10,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // Likewise.
+	AutoDeleteSeconds uint32   `protobuf:"varint,10,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"` // As in SendRequest.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -138,11 +139,11 @@ func (x *CreatePollRequest) GetAutoDeleteSeconds() uint32 {
 	return 0
 }
 
-// PollQuiz contains the correct option of a quiz and an explanation. People who have voted can
-// see it; everybody can when the poll is closed.
+// PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
+// vote, and to everyone after the poll closes.
 type PollQuiz struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Option        uint32                 `protobuf:"varint,1,opt,name=option,proto3" json:"option,omitempty"`          // Number of the option; the first one is 1.
+	Option        uint32                 `protobuf:"varint,1,opt,name=option,proto3" json:"option,omitempty"`          // The 1-based number of the correct option.
 	Explanation   string                 `protobuf:"bytes,2,opt,name=explanation,proto3" json:"explanation,omitempty"` // Up to 200 characters.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -251,7 +252,7 @@ type PollVoteRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`                // Seq of the poll's message.
-	Options        []uint32               `protobuf:"varint,4,rep,packed,name=options,proto3" json:"options,omitempty"` // Numbers of the options; the first one is 1.
+	Options        []uint32               `protobuf:"varint,4,rep,packed,name=options,proto3" json:"options,omitempty"` // The 1-based numbers of the selected options.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -314,7 +315,7 @@ func (x *PollVoteRequest) GetOptions() []uint32 {
 	return nil
 }
 
-// Seq of the change; 0: the vote was already the same.
+// PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged.
 type PollVoteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -363,9 +364,10 @@ type ClosePollRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Seq of the poll's message.
+	Seq           uint64 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClosePollRequest) Reset() {
@@ -421,7 +423,7 @@ func (x *ClosePollRequest) GetSeq() uint64 {
 
 type ClosePollResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the change; 0: the poll was already closed.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the PollClosed event, or 0 if the poll was already closed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -648,11 +650,11 @@ type PollItem struct {
 	Anonymous bool                   `protobuf:"varint,3,opt,name=anonymous,proto3" json:"anonymous,omitempty"`
 	Multiple  bool                   `protobuf:"varint,4,opt,name=multiple,proto3" json:"multiple,omitempty"`
 	Quiz      bool                   `protobuf:"varint,5,opt,name=quiz,proto3" json:"quiz,omitempty"`
-	ClosesAt  int64                  `protobuf:"varint,6,opt,name=closes_at,json=closesAt,proto3" json:"closes_at,omitempty"` // Unix milliseconds; 0: the poll has no closing time.
+	ClosesAt  int64                  `protobuf:"varint,6,opt,name=closes_at,json=closesAt,proto3" json:"closes_at,omitempty"` // When the poll closes automatically, in Unix milliseconds, or 0 for never.
 	Mine      []uint32               `protobuf:"varint,7,rep,packed,name=mine,proto3" json:"mine,omitempty"`                  // Numbers of the options that the caller voted for.
 	// Absent if the caller has left the conversation and the result has changed since.
 	Result        *PollResult `protobuf:"bytes,8,opt,name=result,proto3" json:"result,omitempty"`
-	Solution      *PollQuiz   `protobuf:"bytes,9,opt,name=solution,proto3" json:"solution,omitempty"` // The solution of a quiz, if the caller may see it.
+	Solution      *PollQuiz   `protobuf:"bytes,9,opt,name=solution,proto3" json:"solution,omitempty"` // A quiz's answer. Set once the caller has voted or the poll is closed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -751,10 +753,11 @@ func (x *PollItem) GetSolution() *PollQuiz {
 }
 
 type PollResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Votes         []uint32               `protobuf:"varint,1,rep,packed,name=votes,proto3" json:"votes,omitempty"` // Number of votes for each option, in the order of the options.
-	Voters        uint32                 `protobuf:"varint,2,opt,name=voters,proto3" json:"voters,omitempty"`
-	Closed        bool                   `protobuf:"varint,3,opt,name=closed,proto3" json:"closed,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Votes []uint32               `protobuf:"varint,1,rep,packed,name=votes,proto3" json:"votes,omitempty"` // Number of votes for each option, in the order of the options.
+	// The number of users who voted.
+	Voters        uint32 `protobuf:"varint,2,opt,name=voters,proto3" json:"voters,omitempty"`
+	Closed        bool   `protobuf:"varint,3,opt,name=closed,proto3" json:"closed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -810,16 +813,16 @@ func (x *PollResult) GetClosed() bool {
 	return false
 }
 
-// PollVotersRequest lists the people who voted in a poll that is not anonymous.
 type PollVotersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Option         uint32                 `protobuf:"varint,3,opt,name=option,proto3" json:"option,omitempty"` // Only people who voted for the option with this number; 0: all voters.
-	Cursor         string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Limit          uint32                 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Seq of the poll's message.
+	Seq           uint64 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Option        uint32 `protobuf:"varint,3,opt,name=option,proto3" json:"option,omitempty"` // Return only voters for this 1-based option. Zero means all voters.
+	Cursor        string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PollVotersRequest) Reset() {
@@ -890,7 +893,7 @@ func (x *PollVotersRequest) GetLimit() uint32 {
 type PollVotersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Voters        []*PollVoter           `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // For the next page; empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -991,8 +994,8 @@ func (x *PollVoter) GetOptions() []uint32 {
 	return nil
 }
 
-// PollVoted is sent when the result of a poll has changed. It does not contain the vote or the
-// voter: use List to get the new result.
+// PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
+// nor the voter; call List for the new result.
 type PollVoted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the poll's message.
@@ -1037,7 +1040,7 @@ func (x *PollVoted) GetSeq() uint64 {
 	return 0
 }
 
-// PollClosed is sent when a poll takes no more votes.
+// PollClosed is sent to a conversation's members when a poll is closed manually or by its timer.
 type PollClosed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the poll's message.
@@ -1089,7 +1092,7 @@ type Poll struct {
 	Anonymous     bool                   `protobuf:"varint,2,opt,name=anonymous,proto3" json:"anonymous,omitempty"`
 	Multiple      bool                   `protobuf:"varint,3,opt,name=multiple,proto3" json:"multiple,omitempty"`
 	Quiz          *PollQuiz              `protobuf:"bytes,4,opt,name=quiz,proto3" json:"quiz,omitempty"`
-	ClosesAt      int64                  `protobuf:"varint,5,opt,name=closes_at,json=closesAt,proto3" json:"closes_at,omitempty"` // Unix milliseconds; 0: the poll has no closing time.
+	ClosesAt      int64                  `protobuf:"varint,5,opt,name=closes_at,json=closesAt,proto3" json:"closes_at,omitempty"` // When the poll closes automatically, in Unix milliseconds, or 0 for never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1335,18 +1338,18 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd0\x01\x10\x02\x18\x01\"+\n" +
 	"\n" +
 	"PollClosed\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd1\x01\x10\x02\x18\x01\"\xcf\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xd1\x01\x10\x02\x18\x01\"\xc6\x01\n" +
 	"\x04Poll\x12\x18\n" +
 	"\aoptions\x18\x01 \x03(\tR\aoptions\x12\x1c\n" +
 	"\tanonymous\x18\x02 \x01(\bR\tanonymous\x12\x1a\n" +
 	"\bmultiple\x18\x03 \x01(\bR\bmultiple\x12%\n" +
 	"\x04quiz\x18\x04 \x01(\v2\x11.kith.v1.PollQuizR\x04quiz\x12\x1b\n" +
-	"\tcloses_at\x18\x05 \x01(\x03R\bclosesAt:/\x9a\xb5\x18+\b\x90\x01\x1a\x1dto show the options of a poll0\x03@\x01J\x01\x01X\x02\"z\n" +
+	"\tcloses_at\x18\x05 \x01(\x03R\bclosesAt:&\x9a\xb5\x18\"\b\x90\x01\x1a\x14to show poll options0\x03@\x01J\x01\x01X\x02\"r\n" +
 	"\tPollTally\x12+\n" +
 	"\x06result\x18\x01 \x01(\v2\x13.kith.v1.PollResultR\x06result\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:.\x9a\xb5\x18*\b\x91\x01\x1a\x1cto show the result of a poll0\x03@\x01J\x01\x01X\x02\"\x8f\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:&\x9a\xb5\x18\"\b\x91\x01\x1a\x14to show poll results0\x03@\x01J\x01\x01X\x02\"\x80\x01\n" +
 	"\bPollVote\x12\x18\n" +
-	"\aoptions\x18\x01 \x03(\rR\aoptions:i\x9a\xb5\x18e\b\x92\x01\x1a<to count each person once, and to let them change their vote*\x18conversations/<id>/polls0\x03@\x01J\x02\x01\x02X\x022\xa8\x04\n" +
+	"\aoptions\x18\x01 \x03(\rR\aoptions:Z\x9a\xb5\x18V\b\x92\x01\x1a-to count your vote once and let you change it*\x18conversations/<id>/polls0\x03@\x01J\x02\x01\x02X\x022\xa8\x04\n" +
 	"\x05Polls\x12\\\n" +
 	"\x06Create\x12\x1a.kith.v1.CreatePollRequest\x1a\x1b.kith.v1.CreatePollResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12V\n" +
 	"\x04Vote\x12\x18.kith.v1.PollVoteRequest\x1a\x19.kith.v1.PollVoteResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Y\n" +

@@ -21,29 +21,31 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A PostItem is a post as one reader sees it.
+// A PostItem is a post as the caller sees it.
 type PostItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                       // Unix milliseconds.
-	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`                        // User id of the author; empty: they were erased, or the app has sent it.
-	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the author in the tribe. Only members see it.
+	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`                        // The author's user ID. Empty if their account was erased or the app sent the post.
+	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The author's rank in the tribe. Visible only to members.
 	Content        *Content               `protobuf:"bytes,6,opt,name=content,proto3" json:"content,omitempty"`
-	EditedAt       int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds; 0: never.
-	Readers        *Readers               `protobuf:"bytes,8,opt,name=readers,proto3" json:"readers,omitempty"`                    // Only the author sees who was chosen.
+	EditedAt       int64                  `protobuf:"varint,7,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Unix milliseconds. Zero if never edited.
+	Readers        *Readers               `protobuf:"bytes,8,opt,name=readers,proto3" json:"readers,omitempty"`                    // The post's audience. Only the author sees the list of chosen users.
 	Likes          uint32                 `protobuf:"varint,9,opt,name=likes,proto3" json:"likes,omitempty"`
-	Liked          bool                   `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"`       // By the caller.
-	Comments       uint32                 `protobuf:"varint,11,opt,name=comments,proto3" json:"comments,omitempty"` // Their number, with those that the caller may not read.
-	Latest         []*CommentItem         `protobuf:"bytes,12,rep,name=latest,proto3" json:"latest,omitempty"`      // Up to two of the latest comments, the older one first.
+	Liked          bool                   `protobuf:"varint,10,opt,name=liked,proto3" json:"liked,omitempty"`       // Whether the caller liked the post.
+	Comments       uint32                 `protobuf:"varint,11,opt,name=comments,proto3" json:"comments,omitempty"` // The number of comments, including comments hidden from the caller.
+	Latest         []*CommentItem         `protobuf:"bytes,12,rep,name=latest,proto3" json:"latest,omitempty"`      // Up to 2 recent comments, oldest first.
 	CommentsClosed bool                   `protobuf:"varint,13,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
-	PageOf         string                 `protobuf:"bytes,14,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // User id of the owner, if it is on the page of a person.
-	Tribe          string                 `protobuf:"bytes,15,opt,name=tribe,proto3" json:"tribe,omitempty"`                 // Name of the tribe, if it is in one.
-	// How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %.
-	Views         uint32     `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
-	Forwarded     *Forwarded `protobuf:"bytes,17,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // As in MessageSent, like the next. Clients must show both.
+	PageOf         string                 `protobuf:"bytes,14,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // For a post on a page, the owner's user ID.
+	Tribe          string                 `protobuf:"bytes,15,opt,name=tribe,proto3" json:"tribe,omitempty"`                 // For a post in a tribe, the tribe's name.
+	// The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
+	// estimates, accurate to about 5%.
+	Views     uint32     `protobuf:"varint,16,opt,name=views,proto3" json:"views,omitempty"`
+	Forwarded *Forwarded `protobuf:"bytes,17,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // See MessageSent.forwarded. Clients must display it.
+	// See MessageSent.generated. Clients must display it.
 	Generated     *Generated `protobuf:"bytes,18,opt,name=generated,proto3" json:"generated,omitempty"`
-	OnWeb         bool       `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Anybody can read it without an account, at /t/<conversation_id>/<seq>.
+	OnWeb         bool       `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"` // Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -211,8 +213,8 @@ func (x *PostItem) GetOnWeb() bool {
 	return false
 }
 
-// ListPostsResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
-// Whoever may read nothing here gets an empty list, as for a conversation that does not exist.
+// ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
+// The list is empty if the conversation does not exist or the caller cannot read it.
 type ListPostsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Posts         []*PostItem            `protobuf:"bytes,1,rep,name=posts,proto3" json:"posts,omitempty"`
@@ -327,18 +329,18 @@ func (x *PostAccessRequest) GetUserId() string {
 
 type PostAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                   // They may read the post. Otherwise the other fields are empty.
-	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                 // Of the tribe or the page.
-	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                           // They read all comments, whoever has blocked whom.
-	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`  // In the thread.
+	Reads         bool                   `protobuf:"varint,1,opt,name=reads,proto3" json:"reads,omitempty"`                                   // Whether the user can read the post. If false, all other fields are empty.
+	Member        bool                   `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`                                 // Whether the user is a member of the tribe or page.
+	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`                           // Whether the user can read all comments, regardless of blocks.
+	Rights        []Right_Kind           `protobuf:"varint,4,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"`  // The user's rights in the thread.
 	CommentError  *ErrorInfo             `protobuf:"bytes,13,opt,name=comment_error,json=commentError,proto3" json:"comment_error,omitempty"` // Why the member cannot comment. Absent if commenting is allowed.
 	Author        string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
-	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // Of the tribe or the page.
-	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // The comments are closed.
+	Members       uint32                 `protobuf:"varint,7,opt,name=members,proto3" json:"members,omitempty"` // The member count of the tribe or page.
+	Closed        bool                   `protobuf:"varint,8,opt,name=closed,proto3" json:"closed,omitempty"`   // Whether comments are turned off.
 	Page          bool                   `protobuf:"varint,9,opt,name=page,proto3" json:"page,omitempty"`
-	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`         // Of the member.
-	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // As in PostSettings.
-	Restricted    bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // The post is not for all members.
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"`         // The user's member number.
+	Widened       uint32                 `protobuf:"varint,11,opt,name=widened,proto3" json:"widened,omitempty"`       // See PostSettings.widened.
+	Restricted    bool                   `protobuf:"varint,12,opt,name=restricted,proto3" json:"restricted,omitempty"` // Whether the post's audience is narrower than all members.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -461,7 +463,7 @@ type MayReadPostRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Author        string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
 	Reader        string                 `protobuf:"bytes,2,opt,name=reader,proto3" json:"reader,omitempty"`
-	Kind          Readers_Kind           `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"` // PUBLIC: the reader is not a member.
+	Kind          Readers_Kind           `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"` // PUBLIC if the reader is not a member.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

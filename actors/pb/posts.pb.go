@@ -24,9 +24,9 @@ const (
 type ListPostsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`    // 20 is the default, and 50 the maximum.
-	Hashtag        string                 `protobuf:"bytes,4,opt,name=hashtag,proto3" json:"hashtag,omitempty"` // Only posts with a text entity of the type "hashtag" that covers this word. Case and "#" do not matter.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`   // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`    // The page size, up to 50. Defaults to 20.
+	Hashtag        string                 `protobuf:"bytes,4,opt,name=hashtag,proto3" json:"hashtag,omitempty"` // If set, returns only posts with a matching "hashtag" text entity. Case and a leading "#" are ignored.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -92,7 +92,7 @@ func (x *ListPostsRequest) GetHashtag() string {
 type PostsOfPersonRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in ListPostsRequest.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // See ListPostsRequest for `cursor`, `limit` and `hashtag`.
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	Hashtag       string                 `protobuf:"bytes,4,opt,name=hashtag,proto3" json:"hashtag,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -297,7 +297,7 @@ func (x *PostAudienceRequest) GetConversationId() uint64 {
 	return 0
 }
 
-// PostAudienceResponse has the audiences that the caller can choose, the widest first.
+// PostAudienceResponse lists the available audiences, widest first.
 type PostAudienceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Audiences     []*AudienceItem        `protobuf:"bytes,1,rep,name=audiences,proto3" json:"audiences,omitempty"`
@@ -345,9 +345,11 @@ func (x *PostAudienceResponse) GetAudiences() []*AudienceItem {
 type AudienceItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
-	// At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too.
+	// The maximum number of other users who could currently read the post. For PUBLIC, it counts only
+	// members, although anyone can read the post.
 	AtMost uint32 `protobuf:"varint,2,opt,name=at_most,json=atMost,proto3" json:"at_most,omitempty"`
-	// The post would also be on the open web, for search engines and people without an account. Tell the author.
+	// Whether the post would also be published on the web, where search engines and visitors without an
+	// account can read it. Clients should warn the author.
 	OnWeb         bool `protobuf:"varint,3,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -410,7 +412,7 @@ type ChangePostRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // Fewer readers also take back the copies that were forwarded from a page.
+	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // The new audience. Narrowing it also deletes forwarded copies of a page's post.
 	CommentsClosed *bool                  `protobuf:"varint,5,opt,name=comments_closed,json=commentsClosed,proto3,oneof" json:"comments_closed,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -520,7 +522,7 @@ func (*ChangePostResponse) Descriptor() ([]byte, []int) {
 type ViewPostsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // At most 20. Those of posts that the caller may not read are ignored.
+	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"` // Up to 20 post seqs. Posts that the caller cannot read are ignored.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -643,7 +645,7 @@ func (*PostViewerRequest) Descriptor() ([]byte, []int) {
 
 type PostViewerResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Mark          []byte                 `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"` // Empty: they are not counted.
+	Mark          []byte                 `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"` // Empty if the caller's views are not counted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -965,11 +967,11 @@ func (*UntagPageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{18}
 }
 
-// PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
-// delete your copy if you may not.
+// PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
+// refetch the post, and delete their copy if it is no longer accessible.
 type PostChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the post.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The post's seq.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1011,16 +1013,17 @@ func (x *PostChanged) GetSeq() uint64 {
 	return 0
 }
 
-// PostSettings belong to a post that is not simply for all members, or whose comments are closed.
+// PostSettings stores a post's audience and comment settings. A post without this row is visible to all
+// members and open to comments.
 type PostSettings struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Kind           Readers_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Readers_Kind" json:"kind,omitempty"`
 	Chosen         []uint32               `protobuf:"varint,2,rep,packed,name=chosen,proto3" json:"chosen,omitempty"` // Member numbers.
 	CommentsClosed bool                   `protobuf:"varint,3,opt,name=comments_closed,json=commentsClosed,proto3" json:"comments_closed,omitempty"`
-	ByModerator    bool                   `protobuf:"varint,4,opt,name=by_moderator,json=byModerator,proto3" json:"by_moderator,omitempty"` // A moderator has closed them, so the author cannot open them.
-	OnWeb          bool                   `protobuf:"varint,8,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                   // It was made public while that meant the open web, too.
-	Widened        uint32                 `protobuf:"varint,9,opt,name=widened,proto3" json:"widened,omitempty"`                            // How often it has got more readers.
-	Answered       bool                   `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`                         // Somebody has voted, or said whether they come, while it was for fewer than all members.
+	ByModerator    bool                   `protobuf:"varint,4,opt,name=by_moderator,json=byModerator,proto3" json:"by_moderator,omitempty"` // A moderator turned comments off, so the author cannot turn them on.
+	OnWeb          bool                   `protobuf:"varint,8,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`                   // The post was made public while public posts were also published on the web.
+	Widened        uint32                 `protobuf:"varint,9,opt,name=widened,proto3" json:"widened,omitempty"`                            // The number of times the audience has been widened.
+	Answered       bool                   `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`                         // The post received a vote or RSVP while its audience was restricted.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1104,7 +1107,7 @@ func (x *PostSettings) GetAnswered() bool {
 	return false
 }
 
-// PostTags has the hashtags of a post, as keyed hashes.
+// PostTags stores a post's hashtags as keyed hashes.
 type PostTags struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tags          []uint64               `protobuf:"fixed64,1,rep,packed,name=tags,proto3" json:"tags,omitempty"`
@@ -1149,7 +1152,7 @@ func (x *PostTags) GetTags() []uint64 {
 	return nil
 }
 
-// A TaggedPost is in the list of a hashtag.
+// A TaggedPost is an entry in the index from hashtags to posts.
 type TaggedPost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1186,10 +1189,10 @@ func (*TaggedPost) Descriptor() ([]byte, []int) {
 	return file_actors_feature_posts_posts_proto_rawDescGZIP(), []int{22}
 }
 
-// PostViewers counts the readers of a post without naming them.
+// PostViewers counts a post's unique viewers without storing their IDs.
 type PostViewers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Least         []uint32               `protobuf:"fixed32,1,rep,packed,name=least,proto3" json:"least,omitempty"` // The smallest keyed hashes of this post and a reader, sorted.
+	Least         []uint32               `protobuf:"fixed32,1,rep,packed,name=least,proto3" json:"least,omitempty"` // The smallest keyed hashes of (post, viewer) pairs, sorted.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1290,7 +1293,7 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\"\x13\n" +
 	"\x11UntagPageResponse\",\n" +
 	"\vPostChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xb1\x02\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf0\x04\x10\x02\x18\x01\"\xb2\x02\n" +
 	"\fPostSettings\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x16\n" +
 	"\x06chosen\x18\x02 \x03(\rR\x06chosen\x12'\n" +
@@ -1299,13 +1302,13 @@ const file_actors_feature_posts_posts_proto_rawDesc = "" +
 	"\x06on_web\x18\b \x01(\bR\x05onWeb\x12\x18\n" +
 	"\awidened\x18\t \x01(\rR\awidened\x12\x1a\n" +
 	"\banswered\x18\n" +
-	" \x01(\bR\banswered:E\x9a\xb5\x18A\b\xf8\x02\x1a+to show a post only to those for whom it is0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
+	" \x01(\bR\banswered:F\x9a\xb5\x18B\b\xf8\x02\x1a,to show a post only to its intended audience0\x03@\x01J\x01\x01X\x02j\x06chosen\"Q\n" +
 	"\bPostTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x03(\x06R\x04tags:1\x9a\xb5\x18-\b\xf9\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x01\x01X\x02\"J\n" +
 	"\n" +
-	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x02\"R\n" +
+	"TaggedPost:<\x9a\xb5\x188\b\xfa\x02\x1a\x1fto find posts by their hashtags0\x03@\x01J\x02\x06\x01R\x03tagR\x03seqX\x02\"J\n" +
 	"\vPostViewers\x12\x14\n" +
-	"\x05least\x18\x01 \x03(\aR\x05least:-\x9a\xb5\x18)\b\xcc\x03\x1a\x1bto count the views of posts0\x03@\x01J\x01\x01X\x022\xe1\b\n" +
+	"\x05least\x18\x01 \x03(\aR\x05least:%\x9a\xb5\x18!\b\xcc\x03\x1a\x13to count post views0\x03@\x01J\x01\x01X\x022\xe1\b\n" +
 	"\x05Posts\x12[\n" +
 	"\x04List\x12\x19.kith.v1.ListPostsRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12]\n" +
 	"\bOfPerson\x12\x1d.kith.v1.PostsOfPersonRequest\x1a\x1a.kith.v1.ListPostsResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12V\n" +

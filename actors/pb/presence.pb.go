@@ -104,7 +104,7 @@ func (*PresenceChangedResponse) Descriptor() ([]byte, []int) {
 type SetStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Status        string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"` // Empty: no status.
+	Status        string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"` // A single line of text. An empty string clears the status.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -189,7 +189,7 @@ func (*SetStatusResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_presence_presence_proto_rawDescGZIP(), []int{3}
 }
 
-// StatusChanged tells the user's devices that the status has changed. They get it with People.Get.
+// StatusChanged is sent to a user's devices when their status changes. Call People.Get for the new value.
 type StatusChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -292,10 +292,10 @@ const file_actors_feature_presence_presence_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\"\x13\n" +
 	"\x11SetStatusResponse\"\x1c\n" +
-	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"v\n" +
+	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"w\n" +
 	"\bLastSeen\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06status\x18\x02 \x01(\tR\x06status:B\x9a\xb5\x18>\bz\x1a to say when they were last there*\x12presence/last_seen0\x01@\x01X\x012\xb4\x01\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status:C\x9a\xb5\x18?\bz\x1a!to show when you were last online*\x12presence/last_seen0\x01@\x01X\x012\xb4\x01\n" +
 	"\bPresence\x12Z\n" +
 	"\aChanged\x12\x1f.kith.v1.PresenceChangedRequest\x1a .kith.v1.PresenceChangedResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12L\n" +
 	"\tSetStatus\x12\x19.kith.v1.SetStatusRequest\x1a\x1a.kith.v1.SetStatusResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"

@@ -24,7 +24,7 @@ const (
 type SetPrivacyExceptionRequest_Rule int32
 
 const (
-	SetPrivacyExceptionRequest_RULE_UNSPECIFIED SetPrivacyExceptionRequest_Rule = 0 // End the exception.
+	SetPrivacyExceptionRequest_RULE_UNSPECIFIED SetPrivacyExceptionRequest_Rule = 0 // Removes the exception.
 	SetPrivacyExceptionRequest_ALLOWED          SetPrivacyExceptionRequest_Rule = 1
 	SetPrivacyExceptionRequest_REFUSED          SetPrivacyExceptionRequest_Rule = 2
 )
@@ -154,7 +154,7 @@ type PrivacySetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Audience      Audience               `protobuf:"varint,2,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // The chosen audience, or the default.
-	Chosen        bool                   `protobuf:"varint,3,opt,name=chosen,proto3" json:"chosen,omitempty"`                           // False: it is the default.
+	Chosen        bool                   `protobuf:"varint,3,opt,name=chosen,proto3" json:"chosen,omitempty"`                           // False if `audience` is the default.
 	Exceptions    uint32                 `protobuf:"varint,4,opt,name=exceptions,proto3" json:"exceptions,omitempty"`                   // Number of exceptions.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -222,7 +222,7 @@ type SetPrivacyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Act           PrivacyAction          `protobuf:"varint,2,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
-	Audience      Audience               `protobuf:"varint,3,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // AUDIENCE_UNSPECIFIED: the default.
+	Audience      Audience               `protobuf:"varint,3,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // AUDIENCE_UNSPECIFIED restores the default.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -421,8 +421,8 @@ func (*SetPrivacyExceptionResponse) Descriptor() ([]byte, []int) {
 type PrivacyExceptionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -481,7 +481,7 @@ func (x *PrivacyExceptionsRequest) GetLimit() uint32 {
 type PrivacyExceptionsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exceptions    []*PrivacyException    `protobuf:"bytes,1,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -530,14 +530,14 @@ func (x *PrivacyExceptionsResponse) GetCursor() string {
 	return ""
 }
 
-// ExplainPrivacyRequest names a person, or an audience to which a person would belong who has
-// neither been blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
+// ExplainPrivacyRequest selects the viewer: either a specific user, or a typical member of an audience
+// with no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
 type ExplainPrivacyRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	As     Audience               `protobuf:"varint,2,opt,name=as,proto3,enum=kith.v1.Audience" json:"as,omitempty"`
-	// A conversation that the person shares with the caller. Without it, only their direct
-	// conversation counts.
+	// A conversation that the viewer shares with the caller. If unset, only their direct conversation is
+	// considered.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -643,7 +643,7 @@ type PrivacyDecision struct {
 	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
 	Allowed       bool                   `protobuf:"varint,2,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	Reason        Reason                 `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.Reason" json:"reason,omitempty"`
-	Audience      Audience               `protobuf:"varint,4,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // The audience of the act.
+	Audience      Audience               `protobuf:"varint,4,opt,name=audience,proto3,enum=kith.v1.Audience" json:"audience,omitempty"` // The action's current audience.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -884,8 +884,8 @@ func (*UnblockResponse) Descriptor() ([]byte, []int) {
 
 type ListBlockedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -936,8 +936,8 @@ func (x *ListBlockedRequest) GetLimit() uint32 {
 
 type ListBlockedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*BlockedPerson       `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // In the order of their user numbers.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	People        []*BlockedPerson       `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Sorted by user number.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -986,7 +986,8 @@ func (x *ListBlockedResponse) GetCursor() string {
 	return ""
 }
 
-// PrivacyChanged tells the user's devices that a rule has changed. They get the rules again.
+// PrivacyChanged is sent to a user's devices when one of their privacy settings changes. Refetch the
+// settings with Privacy.Get.
 type PrivacyChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Act           PrivacyAction          `protobuf:"varint,1,opt,name=act,proto3,enum=kith.v1.PrivacyAction" json:"act,omitempty"`
@@ -1031,8 +1032,8 @@ func (x *PrivacyChanged) GetAct() PrivacyAction {
 	return PrivacyAction_PRIVACY_ACTION_UNSPECIFIED
 }
 
-// PersonBlocked and PersonUnblocked are in the log of the user who has blocked somebody. The
-// other person is never told.
+// PersonBlocked is sent to a user's own devices when they block another user. The blocked user is not
+// notified.
 type PersonBlocked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1077,7 +1078,7 @@ func (x *PersonBlocked) GetUserId() string {
 	return ""
 }
 
-// PersonUnblocked is sent to the user's own devices when they have unblocked somebody.
+// PersonUnblocked is sent to a user's own devices when they unblock another user.
 type PersonUnblocked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`

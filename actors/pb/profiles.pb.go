@@ -28,13 +28,15 @@ type ChangeProfileRequest struct {
 	FirstName *string                `protobuf:"bytes,2,opt,name=first_name,json=firstName,proto3,oneof" json:"first_name,omitempty"`
 	LastName  *string                `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3,oneof" json:"last_name,omitempty"`
 	Bio       *string                `protobuf:"bytes,4,opt,name=bio,proto3,oneof" json:"bio,omitempty"`
-	// The ref of an image that the caller has uploaded, or any text that does not begin with "kith-".
+	// The ref of an image that the caller uploaded, or an app-defined string, such as a URL, that does not
+	// start with "kith-". At most 512 bytes.
 	Avatar *string `protobuf:"bytes,5,opt,name=avatar,proto3,oneof" json:"avatar,omitempty"`
-	// In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the
-	// reader.
+	// Free text of at most 40 characters. Clients should translate the values "woman", "man" and
+	// "non-binary".
 	Gender *string `protobuf:"bytes,6,opt,name=gender,proto3,oneof" json:"gender,omitempty"`
-	// The number with which the caller signs in, to show it (SEE_NUMBER). Without this, the server has only
-	// a hash of it. It is removed when the number is not theirs any more.
+	// The phone number to show to the SEE_NUMBER audience. It must be the number that the caller signs in
+	// with, and is cleared when that changes. Unless this is set, the server stores only a hash of the
+	// number.
 	PhoneNumber   *string `protobuf:"bytes,7,opt,name=phone_number,json=phoneNumber,proto3,oneof" json:"phone_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -670,7 +672,7 @@ func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
 type NameDroppedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
-	Replaced      bool                   `protobuf:"varint,2,opt,name=replaced,proto3" json:"replaced,omitempty"` // By ReplaceName.
+	Replaced      bool                   `protobuf:"varint,2,opt,name=replaced,proto3" json:"replaced,omitempty"` // True if ReplaceName released the username.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,8 +757,8 @@ func (*NameDroppedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
-// ProfileChanged tells the user's other devices that the profile has changed. They get it
-// again with People.Get.
+// ProfileChanged is sent to a user's devices when their profile or username changes. Refetch the profile
+// with People.Get.
 type ProfileChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -793,7 +795,7 @@ func (*ProfileChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
 }
 
-// A Profile is what a user tells about themselves.
+// A Profile holds the details that a user has entered about themselves.
 type Profile struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FirstName     string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"`
@@ -886,12 +888,12 @@ func (x *Profile) GetPhoneNumber() string {
 	return ""
 }
 
-// A NameOwner is the user who has a username.
+// A NameOwner is the user who owns a username.
 type NameOwner struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // They have given it up, and can take it back until this time; 0: they have it.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // For a released username, when the reservation ends, in Unix milliseconds; otherwise zero.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -998,7 +1000,7 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\busername\x18\x01 \x01(\tR\busername\x12\x1a\n" +
 	"\breplaced\x18\x02 \x01(\bR\breplaced\"\x15\n" +
 	"\x13NameDroppedResponse\"\x1d\n" +
-	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\xfe\x01\n" +
+	"\x0eProfileChanged:\v\x92\xb5\x18\a\b\xb0\x01\x10\x02\x18\x01\"\x84\x02\n" +
 	"\aProfile\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
@@ -1007,11 +1009,11 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x06avatar\x18\x04 \x01(\tR\x06avatar\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x16\n" +
 	"\x06gender\x18\x06 \x01(\tR\x06gender\x12!\n" +
-	"\fphone_number\x18\t \x01(\tR\vphoneNumber:6\x9a\xb5\x182\b\x80\x01\x1a\x1eto show others who the user is*\aprofile0\x01@\x01X\x01\"\x92\x01\n" +
+	"\fphone_number\x18\t \x01(\tR\vphoneNumber:<\x9a\xb5\x188\b\x80\x01\x1a$to show your profile to other people*\aprofile0\x01@\x01X\x01\"\x96\x01\n" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until:F\x9a\xb5\x18B\b\x81\x01\x1a\x1eto find them by their username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xdb\x05\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until:J\x9a\xb5\x18F\b\x81\x01\x1a\"to let people find you by username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xdb\x05\n" +
 	"\bProfiles\x12S\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12c\n" +

@@ -28,7 +28,7 @@ const (
 	PushAddress_WEB_PUSH             PushAddress_Provider = 1
 	PushAddress_FCM                  PushAddress_Provider = 2
 	PushAddress_APNS                 PushAddress_Provider = 3
-	PushAddress_WEBHOOK              PushAddress_Provider = 4 // Any other vendor: the tenant's own server gets the token and the notification.
+	PushAddress_WEBHOOK              PushAddress_Provider = 4 // For other vendors. The token and notification are sent to the tenant's backend.
 )
 
 // Enum value maps for PushAddress_Provider.
@@ -79,12 +79,12 @@ func (PushAddress_Provider) EnumDescriptor() ([]byte, []int) {
 type RecordPushResultRequest_Outcome int32
 
 const (
-	RecordPushResultRequest_OUTCOME_UNSPECIFIED RecordPushResultRequest_Outcome = 0 // Nothing was sent, and nothing has to be.
+	RecordPushResultRequest_OUTCOME_UNSPECIFIED RecordPushResultRequest_Outcome = 0 // Nothing needed to be sent.
 	RecordPushResultRequest_SHOWN               RecordPushResultRequest_Outcome = 1
 	RecordPushResultRequest_RETRACTED           RecordPushResultRequest_Outcome = 2
-	RecordPushResultRequest_FAILED              RecordPushResultRequest_Outcome = 3 // It is tried again.
-	RecordPushResultRequest_DEAD                RecordPushResultRequest_Outcome = 4 // The provider does not know the token.
-	RecordPushResultRequest_REFUSED             RecordPushResultRequest_Outcome = 5 // It will never accept this notification.
+	RecordPushResultRequest_FAILED              RecordPushResultRequest_Outcome = 3 // The attempt failed and will be retried.
+	RecordPushResultRequest_DEAD                RecordPushResultRequest_Outcome = 4 // The provider reported that the token is invalid.
+	RecordPushResultRequest_REFUSED             RecordPushResultRequest_Outcome = 5 // The provider permanently rejected this notification.
 )
 
 // Enum value maps for RecordPushResultRequest_Outcome.
@@ -137,9 +137,9 @@ func (RecordPushResultRequest_Outcome) EnumDescriptor() ([]byte, []int) {
 type PushSettings_Preview int32
 
 const (
-	PushSettings_PREVIEW_UNSPECIFIED PushSettings_Preview = 0 // The sender and the text.
-	PushSettings_SENDER              PushSettings_Preview = 1 // The sender, and "New message".
-	PushSettings_NOTHING             PushSettings_Preview = 2 // Only "New message".
+	PushSettings_PREVIEW_UNSPECIFIED PushSettings_Preview = 0 // Show the sender and the text.
+	PushSettings_SENDER              PushSettings_Preview = 1 // Show the sender and "New message".
+	PushSettings_NOTHING             PushSettings_Preview = 2 // Show only "New message".
 )
 
 // Enum value maps for PushSettings_Preview.
@@ -250,32 +250,37 @@ func (PushNotice_SecurityAlert) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{52, 0}
 }
 
-// A PushNotification is what a device receives, as JSON with these field names and with numbers as numbers. Fields
-// that are empty, 0 or false are left out.
+// A PushNotification is the JSON payload that a device receives. It uses these field names, encodes
+// integers as JSON numbers, and omits fields that are empty, zero or false.
 //
 //	{"type":"show","tag":"c:17","conversation_id":17,"seq":5,"title":"Ann","body":"Lunch?","badge":3}
 //	{"type":"retract","tag":"c:17","conversation_id":17,"seq":5,"body":"Message deleted","badge":2}
 //
-// With Web Push it is the encrypted body; with FCM the text in `data.kith`; with APNs the object `kith` beside `aps`;
-// with a webhook `data.notification`. One may come twice.
+// The payload is the encrypted body in Web Push, the string `data.kith` in FCM, the `kith` object next to
+// `aps` in APNs, and `data.notification` in a webhook. A notification may be delivered more than once.
 type PushNotification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "show": show it, in place of the notification with the same tag.
-	// "retract": remove the notification with this tag, unless its seq is higher than this one.
+	// The action to take:
+	//   - "show": display this notification, replacing any notification with the same tag.
+	//   - "retract": remove the notification with this tag, unless its seq is greater than `seq`.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// "c:<conversation_id>" for messages, the same with further numbers for each notice in Notices.List, "r:<conversation_id>:<seq>" for a reminder,
-	// "i" for all invitations, and "s:<kind>" for a security alert. The last two have no conversation_id.
-	Tag            string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Identifies the notification to replace or retract:
+	//   - "c:<conversation_id>" for messages, followed by more numbers for an item in Notices.List
+	//   - "r:<conversation_id>:<seq>" for a reminder
+	//   - "i" for all invitations
+	//   - "s:<kind>" for a security alert
+	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Omitted for invitations and security alerts.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // Of the message; 0 for a notice.
-	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // Seq of the post of a notice; 0: it is about a message or, without a seq, about a tribe.
-	// The name of the sender as the person has given it, or of the group. Empty: use the name of the app.
+	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // The seq of the message. Zero for an activity notice.
+	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // For an activity notice, the seq of the post. Zero if the notice is about the whole tribe.
+	// The group's name, or the sender's name as saved by the recipient. If empty, show the app's name.
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
-	// In the person's language. With retract: for platforms that can replace a notification but not
-	// remove it; empty if the person has read the message.
+	// The text to display, in the recipient's language. For "retract", it is a replacement text for
+	// platforms that cannot remove a notification, and is empty if the message was read.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // Unread messages in dialogs that are not muted, as in UnreadTotals.
-	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"` // Show it without a sound: it replaces an edited text, or a tribe has rung within the hour.
+	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // The number of unread messages in unmuted chats, as in UnreadTotals.
+	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"` // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,13 +378,14 @@ func (x *PushNotification) GetSilent() bool {
 	return false
 }
 
-// A PushAddress says where the notifications for a device are sent.
+// A PushAddress is the destination of a device's notifications.
 type PushAddress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Provider      PushAddress_Provider   `protobuf:"varint,1,opt,name=provider,proto3,enum=kith.v1.PushAddress_Provider" json:"provider,omitempty"`
-	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`   // At most 2,048 bytes. For WEB_PUSH, the endpoint of the subscription.
-	P256Dh        string                 `protobuf:"bytes,3,opt,name=p256dh,proto3" json:"p256dh,omitempty"` // Only for WEB_PUSH: the keys of the subscription, in base64url, as PushSubscription.toJSON() has them.
-	Auth          string                 `protobuf:"bytes,4,opt,name=auth,proto3" json:"auth,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Provider PushAddress_Provider   `protobuf:"varint,1,opt,name=provider,proto3,enum=kith.v1.PushAddress_Provider" json:"provider,omitempty"`
+	Token    string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`   // Up to 2,048 bytes. For WEB_PUSH, the subscription's endpoint URL.
+	P256Dh   string                 `protobuf:"bytes,3,opt,name=p256dh,proto3" json:"p256dh,omitempty"` // For WEB_PUSH, the base64url `keys.p256dh` from PushSubscription.toJSON().
+	// For WEB_PUSH, the base64url `keys.auth` from PushSubscription.toJSON().
+	Auth          string `protobuf:"bytes,4,opt,name=auth,proto3" json:"auth,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -480,10 +486,10 @@ func (*GetPushRequest) Descriptor() ([]byte, []int) {
 
 type GetPushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Providers     []PushAddress_Provider `protobuf:"varint,1,rep,packed,name=providers,proto3,enum=kith.v1.PushAddress_Provider" json:"providers,omitempty"` // Those that Register accepts.
+	Providers     []PushAddress_Provider `protobuf:"varint,1,rep,packed,name=providers,proto3,enum=kith.v1.PushAddress_Provider" json:"providers,omitempty"` // The providers that Register accepts.
 	VapidKey      string                 `protobuf:"bytes,2,opt,name=vapid_key,json=vapidKey,proto3" json:"vapid_key,omitempty"`                             // The applicationServerKey for PushManager.subscribe, in base64url.
 	Settings      *PushSettings          `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Registered    PushAddress_Provider   `protobuf:"varint,4,opt,name=registered,proto3,enum=kith.v1.PushAddress_Provider" json:"registered,omitempty"` // Of the calling device's token; PROVIDER_UNSPECIFIED: it has none.
+	Registered    PushAddress_Provider   `protobuf:"varint,4,opt,name=registered,proto3,enum=kith.v1.PushAddress_Provider" json:"registered,omitempty"` // The provider of the calling device's token. Unspecified if it has none.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1066,7 +1072,7 @@ func (x *GetNotifyAllResponse) GetOn() bool {
 	return false
 }
 
-// `turn` is that of a PushToken.
+// ClaimPushTokenRequest identifies a registration by its PushToken.turn.
 type ClaimPushTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1251,12 +1257,12 @@ func (*PushTokenLostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{19}
 }
 
-// PushLogRange is what has happened in a part of a log.
+// PushLogRange summarizes the changes in a range of a conversation's log.
 type PushLogRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // New messages have seqs after this one,
-	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // and up to this one; 0: there are none.
-	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Messages were revoked or edited, have expired, or have other readers now.
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // The exclusive lower bound of the new messages' seqs.
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The inclusive upper bound, or zero if there are no new messages.
+	Deleted       bool                   `protobuf:"varint,3,opt,name=deleted,proto3" json:"deleted,omitempty"` // Whether any message was revoked, edited or expired, or had its readers changed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1316,7 +1322,7 @@ type PushReceiversRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	News           *PushLogRange          `protobuf:"bytes,2,opt,name=news,proto3" json:"news,omitempty"`
-	Cursor         uint64                 `protobuf:"varint,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page.
+	Cursor         uint64                 `protobuf:"varint,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1375,7 +1381,7 @@ func (x *PushReceiversRequest) GetCursor() uint64 {
 type PushReceiversResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Cursor        uint64                 `protobuf:"varint,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // 0: this is the last page.
+	Cursor        uint64                 `protobuf:"varint,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Zero on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1479,7 +1485,7 @@ func (x *EnqueuePushRequest) GetNews() *PushLogRange {
 type EnqueuePushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Due           []*PushTarget          `protobuf:"bytes,1,rep,name=due,proto3" json:"due,omitempty"`
-	Slowed        uint32                 `protobuf:"varint,2,opt,name=slowed,proto3" json:"slowed,omitempty"` // Devices that have to wait, because they have got many pushes and have not connected.
+	Slowed        uint32                 `protobuf:"varint,2,opt,name=slowed,proto3" json:"slowed,omitempty"` // The number of devices throttled by max_unanswered_pushes.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1528,7 +1534,7 @@ func (x *EnqueuePushResponse) GetSlowed() uint32 {
 	return 0
 }
 
-// A PushTarget is a device for which something can be sent now. The fields are those of its PushToken.
+// A PushTarget is a device with a notification ready to send. Its fields come from the device's PushToken.
 type PushTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
@@ -1731,16 +1737,16 @@ func (x *ComposePushRequest) GetDeviceId() string {
 
 type ComposePushResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notice        *PushNotice            `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`             // For RecordResult. Absent: nothing is due.
-	Notification  *PushNotification      `protobuf:"bytes,2,opt,name=notification,proto3" json:"notification,omitempty"` // Without the badge. Absent: the notice needs none any more.
-	Phrase        string                 `protobuf:"bytes,3,opt,name=phrase,proto3" json:"phrase,omitempty"`             // English words that end the body, once they are translated.
+	Notice        *PushNotice            `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`             // Pass this to RecordResult. Unset if nothing is due.
+	Notification  *PushNotification      `protobuf:"bytes,2,opt,name=notification,proto3" json:"notification,omitempty"` // Excludes the badge. Unset if the notice no longer needs a push.
+	Phrase        string                 `protobuf:"bytes,3,opt,name=phrase,proto3" json:"phrase,omitempty"`             // An English phrase to translate and append to the body.
 	Language      string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
 	Address       *PushAddress           `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`
 	TokenTurn     uint64                 `protobuf:"varint,6,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
-	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // Stands for the tag where providers can read it.
-	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // Number of different ones that the device has or is owed.
+	CollapseKey   string                 `protobuf:"bytes,7,opt,name=collapse_key,json=collapseKey,proto3" json:"collapse_key,omitempty"` // An opaque substitute for the tag, for fields that providers can read.
+	Tags          uint32                 `protobuf:"varint,8,opt,name=tags,proto3" json:"tags,omitempty"`                                 // The number of distinct tags that are shown or pending on the device.
 	Target        *PushTarget            `protobuf:"bytes,9,opt,name=target,proto3" json:"target,omitempty"`
-	TtlSeconds    uint32                 `protobuf:"varint,10,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // After that it is not worth delivering; 0: it always is.
+	TtlSeconds    uint32                 `protobuf:"varint,10,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // How long the notification is worth delivering. Zero means no limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1848,11 +1854,11 @@ func (x *ComposePushResponse) GetTtlSeconds() uint32 {
 type RecordPushResultRequest struct {
 	state             protoimpl.MessageState          `protogen:"open.v1"`
 	DeviceId          string                          `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
-	Notice            *PushNotice                     `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // As Compose has returned it.
+	Notice            *PushNotice                     `protobuf:"bytes,2,opt,name=notice,proto3" json:"notice,omitempty"` // The notice that Compose returned.
 	TokenTurn         uint64                          `protobuf:"varint,3,opt,name=token_turn,json=tokenTurn,proto3" json:"token_turn,omitempty"`
 	Outcome           RecordPushResultRequest_Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=kith.v1.RecordPushResultRequest_Outcome" json:"outcome,omitempty"`
-	Seq               uint64                          `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // With SHOWN: of the notification.
-	RetryAfterSeconds uint32                          `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // With FAILED: what the provider has asked for.
+	Seq               uint64                          `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                                        // For SHOWN, the notification's seq.
+	RetryAfterSeconds uint32                          `protobuf:"varint,6,opt,name=retry_after_seconds,json=retryAfterSeconds,proto3" json:"retry_after_seconds,omitempty"` // For FAILED, the delay that the provider requested.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2306,7 +2312,7 @@ type PushPeekRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	After          uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`
 	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
-	Shown          []uint64               `protobuf:"varint,4,rep,packed,name=shown,proto3" json:"shown,omitempty"` // Seqs of messages that devices may show.
+	Shown          []uint64               `protobuf:"varint,4,rep,packed,name=shown,proto3" json:"shown,omitempty"` // The seqs of messages whose notifications may be on display.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2376,14 +2382,16 @@ type PushPeekResponse struct {
 	PageOf   string                 `protobuf:"bytes,3,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`
 	Discreet bool                   `protobuf:"varint,4,opt,name=discreet,proto3" json:"discreet,omitempty"`
 	Read     uint64                 `protobuf:"varint,5,opt,name=read,proto3" json:"read,omitempty"` // Seq of the last message that the caller has read.
-	// Unread messages, the latest first: for each author the latest one, and the latest that mentions the caller.
+	// The newest unread message from each author, plus that author's newest mention of the caller. Sorted
+	// newest first.
 	Messages []*PushPeekResponse_Message `protobuf:"bytes,6,rep,name=messages,proto3" json:"messages,omitempty"`
-	Gone     []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // Those of `shown` that the caller can no longer read.
-	// Those of `shown` of whose deletion the caller would not hear, because the conversation is large.
+	Gone     []uint64                    `protobuf:"varint,7,rep,packed,name=gone,proto3" json:"gone,omitempty"` // The seqs in `shown` that the caller can no longer read.
+	// The seqs in `shown` whose deletion would not be pushed to the caller, because the conversation is
+	// large.
 	Unheard       []uint64                    `protobuf:"varint,9,rep,packed,name=unheard,proto3" json:"unheard,omitempty"`
-	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`                       // Those of `shown` that were edited, with only `seq` and `edited`.
-	ParentId      uint64                      `protobuf:"varint,10,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // Only of a thread: its tribe or page.
-	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`                        // Only of a channel without signatures: its posts count as theirs.
+	Edited        []*PushPeekResponse_Message `protobuf:"bytes,8,rep,name=edited,proto3" json:"edited,omitempty"`                       // The edited messages in `shown`, with only `seq` and `edited` set.
+	ParentId      uint64                      `protobuf:"varint,10,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // For a thread, the ID of its tribe or page.
+	Owner         string                      `protobuf:"bytes,11,opt,name=owner,proto3" json:"owner,omitempty"`                        // For a channel with unsigned posts, its owner, who counts as their author for blocking.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2495,8 +2503,8 @@ func (x *PushPeekResponse) GetOwner() string {
 	return ""
 }
 
-// PushChanged is sent when the user's settings for notifications have changed, or a device has lost its token.
-// Push.Get returns the new state.
+// PushChanged is sent to the user's devices when the notification settings change or a push token is
+// deleted. Call Push.Get to get the new state.
 type PushChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2533,7 +2541,7 @@ func (*PushChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{42}
 }
 
-// PushRegistered is sent when a device of the user has got a new token.
+// PushRegistered is sent to the user's devices when one of them registers or renews a push token.
 type PushRegistered struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
@@ -2578,7 +2586,7 @@ func (x *PushRegistered) GetDeviceId() string {
 	return ""
 }
 
-// PushDue wakes the part of the server that sends notifications. Clients ignore it.
+// PushDue wakes the server's push service when a notification is ready to send. Clients can ignore it.
 type PushDue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2615,7 +2623,7 @@ func (*PushDue) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{44}
 }
 
-// PushGivenUp says that a notification for one of the user's devices is not tried any more. Clients can ignore it.
+// PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it.
 type PushGivenUp struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2652,21 +2660,23 @@ func (*PushGivenUp) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{45}
 }
 
-// PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
-// dialogs are never pushed, and where the person is discreet, a notification says only that there is a message.
+// PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
+// and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
+// sender nor text.
 type PushSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Off   bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"` // Only security alerts are pushed. They ignore all settings except the language.
-	// Types of conversation whose messages are not pushed, as if each were muted. THREAD: answers to their posts and comments.
+	Off   bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"` // Turns off everything except security alerts, which ignore all settings but `language`.
+	// The conversation types to mute. THREAD mutes comments on the user's posts and replies to the user's
+	// comments.
 	MutedTypes   []Conversation_Type  `protobuf:"varint,2,rep,packed,name=muted_types,json=mutedTypes,proto3,enum=kith.v1.Conversation_Type" json:"muted_types,omitempty"`
 	Preview      PushSettings_Preview `protobuf:"varint,3,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"`
-	MuteMentions bool                 `protobuf:"varint,4,opt,name=mute_mentions,json=muteMentions,proto3" json:"mute_mentions,omitempty"` // A mute also holds for messages that mention them.
-	// Quiet hours, in minutes after midnight, below 1,440. Nothing is pushed from `quiet_from` until `quiet_until`, which may
-	// be on the next day. If both are the same, there are none.
+	MuteMentions bool                 `protobuf:"varint,4,opt,name=mute_mentions,json=muteMentions,proto3" json:"mute_mentions,omitempty"` // If true, mentions in muted chats are not pushed either.
+	// The start of quiet hours, in minutes after midnight (0 to 1,439). Notifications are suppressed until
+	// `quiet_until`, which may fall on the next day. Equal values disable quiet hours.
 	QuietFrom     uint32 `protobuf:"varint,5,opt,name=quiet_from,json=quietFrom,proto3" json:"quiet_from,omitempty"`
 	QuietUntil    uint32 `protobuf:"varint,6,opt,name=quiet_until,json=quietUntil,proto3" json:"quiet_until,omitempty"`
-	TimeZone      string `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // Of the quiet hours: "Europe/Berlin". Empty: UTC.
-	Language      string `protobuf:"bytes,8,opt,name=language,proto3" json:"language,omitempty"`                 // Of words like "New message": "en", "ru" or "zh". Empty: "en".
+	TimeZone      string `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC.
+	Language      string `protobuf:"bytes,8,opt,name=language,proto3" json:"language,omitempty"`                 // The language of phrases such as "New message": "en" (default), "ru" or "zh".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2757,14 +2767,15 @@ func (x *PushSettings) GetLanguage() string {
 	return ""
 }
 
-// A PushToken is the address of one device. `holder` in the key is the entity with its PushHolder.
+// A PushToken stores one device's push address. The `holder` in its key is the entity that stores the
+// token's PushHolder.
 type PushToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Provider      PushAddress_Provider   `protobuf:"varint,1,opt,name=provider,proto3,enum=kith.v1.PushAddress_Provider" json:"provider,omitempty"`
-	Service       string                 `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`                                // Only for WEB_PUSH: the host of the endpoint.
+	Service       string                 `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`                                // For WEB_PUSH, the endpoint's host.
 	RegisteredAt  int64                  `protobuf:"varint,3,opt,name=registered_at,json=registeredAt,proto3" json:"registered_at,omitempty"` // Unix milliseconds.
 	Sealed        []byte                 `protobuf:"bytes,4,opt,name=sealed,proto3" json:"sealed,omitempty"`                                  // The PushAddress, encrypted with the store's secret.
-	Turn          uint64                 `protobuf:"varint,5,opt,name=turn,proto3" json:"turn,omitempty"`                                     // Seq of the PushRegistered with which it came.
+	Turn          uint64                 `protobuf:"varint,5,opt,name=turn,proto3" json:"turn,omitempty"`                                     // Identifies this registration by the seq of its PushRegistered event.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2834,7 +2845,7 @@ func (x *PushToken) GetTurn() uint64 {
 	return 0
 }
 
-// PushForeground says that the person is looking at the app.
+// PushForeground records the device on which the app is in the foreground.
 type PushForeground struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -2887,7 +2898,8 @@ func (x *PushForeground) GetUntil() int64 {
 	return 0
 }
 
-// A PushHolder says who has registered a token last. Its entity is named by a keyed hash of the token.
+// A PushHolder records the user who most recently registered a token. Its entity is named by a keyed hash
+// of the token.
 type PushHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2985,16 +2997,17 @@ func (*PushNotifyAll) Descriptor() ([]byte, []int) {
 	return file_actors_feature_push_push_proto_rawDescGZIP(), []int{50}
 }
 
-// A PushQueue has what a device shows, and what it is still owed. It has no texts: they are read when they are sent.
+// A PushQueue tracks a device's displayed and pending notifications. It stores no text; the text is read
+// at delivery time.
 type PushQueue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notices       []*PushNotice          `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"`                       // The one that has changed last comes last.
-	Turns         uint64                 `protobuf:"varint,2,opt,name=turns,proto3" json:"turns,omitempty"`                          // Counts their changes.
+	Notices       []*PushNotice          `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"`                       // Ordered by last change, oldest first.
+	Turns         uint64                 `protobuf:"varint,2,opt,name=turns,proto3" json:"turns,omitempty"`                          // Incremented whenever a notice changes.
 	Unanswered    uint32                 `protobuf:"varint,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`                // Pushes since the device last connected.
-	Reminders     uint32                 `protobuf:"varint,4,opt,name=reminders,proto3" json:"reminders,omitempty"`                  // Since a provider last accepted one.
+	Reminders     uint32                 `protobuf:"varint,4,opt,name=reminders,proto3" json:"reminders,omitempty"`                  // Retries since the last successful delivery.
 	NotBefore     int64                  `protobuf:"varint,5,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"` // Nothing is sent until then, in Unix milliseconds.
 	EndsAt        int64                  `protobuf:"varint,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // Unix milliseconds.
-	Refusals      uint32                 `protobuf:"varint,7,opt,name=refusals,proto3" json:"refusals,omitempty"`                    // Since a provider last accepted one.
+	Refusals      uint32                 `protobuf:"varint,7,opt,name=refusals,proto3" json:"refusals,omitempty"`                    // Rejections since the last successful delivery.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3078,24 +3091,25 @@ func (x *PushQueue) GetRefusals() uint32 {
 	return 0
 }
 
-// A PushNotice is the state of one tag on one device. For a PostNotice, `post` is that of its key, and times stand for the seqs.
+// A PushNotice is the state of one notification tag on one device. For an activity notice, `post` comes
+// from the PostNotice key, and the seq fields hold timestamps.
 type PushNotice struct {
 	state          protoimpl.MessageState   `protogen:"open.v1"`
 	ConversationId uint64                   `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Post           uint64                   `protobuf:"varint,2,opt,name=post,proto3" json:"post,omitempty"`
-	After          uint64                   `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                                        // Messages up to this seq are settled.
-	Through        uint64                   `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                                    // Later ones were not looked at yet.
-	Shown          uint64                   `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                        // Seq of the message that the device was sent last; 0: none.
-	Turn           uint64                   `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                          // Of its last change.
-	PendingSince   int64                    `protobuf:"varint,7,opt,name=pending_since,json=pendingSince,proto3" json:"pending_since,omitempty"`      // Since when something may have to be sent, in Unix milliseconds; 0: nothing has.
-	Held           bool                     `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                          // It waits, because the person seems to be there.
-	Tried          bool                     `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                        // An attempt has no known end, so the device may show `chosen` instead.
-	Chosen         uint64                   `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                                     // Seq of the message that was to be sent when the notice last changed.
-	Edited         uint64                   `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                                     // Of the message that is shown, as it was then.
-	NotBefore      int64                    `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`              // No other message replaces it until then, in Unix milliseconds.
-	SilentUntil    int64                    `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"`        // Until then, what is shown all the same makes no sound. Unix milliseconds.
-	Reminder       bool                     `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                                 // It is about a reminder instead, and `post` is the seq of its message.
-	Preview        PushSettings_Preview     `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // How much the device was told of the message that is shown, or of one that was tried.
+	After          uint64                   `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`                                        // Messages up to this seq have been handled.
+	Through        uint64                   `protobuf:"varint,4,opt,name=through,proto3" json:"through,omitempty"`                                    // The highest seq that has been queued.
+	Shown          uint64                   `protobuf:"varint,5,opt,name=shown,proto3" json:"shown,omitempty"`                                        // The seq of the last message delivered to the device, or zero.
+	Turn           uint64                   `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`                                          // The value of PushQueue.turns at the last change.
+	PendingSince   int64                    `protobuf:"varint,7,opt,name=pending_since,json=pendingSince,proto3" json:"pending_since,omitempty"`      // When the notice became pending, in Unix milliseconds. Zero if it is not pending.
+	Held           bool                     `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`                                          // Whether delivery is on hold because the app is in the foreground.
+	Tried          bool                     `protobuf:"varint,9,opt,name=tried,proto3" json:"tried,omitempty"`                                        // Whether an attempt had an unknown outcome, so that the device may be showing `chosen`.
+	Chosen         uint64                   `protobuf:"varint,10,opt,name=chosen,proto3" json:"chosen,omitempty"`                                     // The seq of the message selected for delivery when the notice last changed.
+	Edited         uint64                   `protobuf:"varint,11,opt,name=edited,proto3" json:"edited,omitempty"`                                     // The shown message's `edited` value at the time of delivery.
+	NotBefore      int64                    `protobuf:"varint,12,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`              // Newer messages are not pushed before this time, in Unix milliseconds.
+	SilentUntil    int64                    `protobuf:"varint,14,opt,name=silent_until,json=silentUntil,proto3" json:"silent_until,omitempty"`        // Notifications before this time are silent. Unix milliseconds.
+	Reminder       bool                     `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                                 // Whether this is a reminder, in which case `post` is the seq of its message.
+	Preview        PushSettings_Preview     `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // The preview level of the notification that was delivered or attempted.
 	Alert          PushNotice_SecurityAlert `protobuf:"varint,16,opt,name=alert,proto3,enum=kith.v1.PushNotice_SecurityAlert" json:"alert,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3243,7 +3257,8 @@ func (x *PushNotice) GetAlert() PushNotice_SecurityAlert {
 	return PushNotice_SECURITY_ALERT_UNSPECIFIED
 }
 
-// PushRetracted has the latest members of a large conversation whom a deleted message has mentioned.
+// PushRetracted lists the members mentioned by recently deleted or edited messages in a large
+// conversation, so that their notifications can be retracted.
 type PushRetracted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"`
@@ -3300,11 +3315,11 @@ type PushPeekResponse_Message struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
-	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`                       // The caller.
-	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                // Its beginning.
-	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                            // For a message without a text: "Image".
+	Mentions      bool                   `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`                       // Whether the message mentions the caller.
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`                                // The truncated text.
+	Phrase        string                 `protobuf:"bytes,5,opt,name=phrase,proto3" json:"phrase,omitempty"`                            // A placeholder for a message without text, such as "Video".
 	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                           // As in MessageSent.
-	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                              // Who has asked an assistant or, if it has no author, who has added the reader.
+	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                              // The user who asked the assistant or, for an unsigned message, who added the caller.
 	TtlSeconds    uint32                 `protobuf:"varint,8,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // As in ComposePushResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3574,7 +3589,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
 	"\aPushDue:\v\x92\xb5\x18\a\b\xa2\x05\x10\x02\x18\x01\"\x1a\n" +
-	"\vPushGivenUp:\v\x92\xb5\x18\a\b\xa5\x06\x10\x02\x18\x01\"\xb1\x03\n" +
+	"\vPushGivenUp:\v\x92\xb5\x18\a\b\xa5\x06\x10\x02\x18\x01\"\xb4\x03\n" +
 	"\fPushSettings\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12;\n" +
 	"\vmuted_types\x18\x02 \x03(\x0e2\x1a.kith.v1.Conversation.TypeR\n" +
@@ -3591,22 +3606,22 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x13PREVIEW_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06SENDER\x10\x01\x12\v\n" +
-	"\aNOTHING\x10\x02:>\x9a\xb5\x18:\b\x98\x03\x1a to notify them only as they wish*\rnotifications0\x01@\x01X\x01\"\xb6\x02\n" +
+	"\aNOTHING\x10\x02:A\x9a\xb5\x18=\b\x98\x03\x1a#to apply your notification settings*\rnotifications0\x01@\x01X\x01\"\xb8\x02\n" +
 	"\tPushToken\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12#\n" +
 	"\rregistered_at\x18\x03 \x01(\x03R\fregisteredAt\x12\x1c\n" +
 	"\x06sealed\x18\x04 \x01(\fB\x04\xb0\xb5\x18\x01R\x06sealed\x12\x18\n" +
-	"\x04turn\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x04turn:w\x9a\xb5\x18s\b\x99\x03\x1a&to send notifications to their devices*\rnotifications0\x01@\x01J\x02\b\tR\x06deviceR\x06holderX\x01b\x0epush_token_ttlr\rregistered_at\"\x94\x01\n" +
+	"\x04turn\x18\x05 \x01(\x04B\x04\xb0\xb5\x18\x01R\x04turn:y\x9a\xb5\x18u\b\x99\x03\x1a(to deliver notifications to your devices*\rnotifications0\x01@\x01J\x02\b\tR\x06deviceR\x06holderX\x01b\x0epush_token_ttlr\rregistered_at\"\x98\x01\n" +
 	"\x0ePushForeground\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:T\x9a\xb5\x18P\b\x9c\x03\x1a/to send no notifications while they use the app*\rnotifications0\x01@\x01X\x01r\x05until\"\xc4\x01\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:X\x9a\xb5\x18T\b\x9c\x03\x1a3to pause notifications while you’re using the app*\rnotifications0\x01@\x01X\x01r\x05until\"\xc1\x01\n" +
 	"\n" +
 	"PushHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x04R\x04turn\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:y\x9a\xb5\x18u\b\x9a\x03\x1aMto end the notifications of an account when another one is used on its device0\x01@\x01X\x01b\x0epush_token_ttlj\auser_idr\x02at\"b\n" +
-	"\rPushNotifyAll:Q\x9a\xb5\x18M\b\x9b\x03\x1a to notify them only as they wish*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xba\x02\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:v\x9a\xb5\x18r\b\x9a\x03\x1aJto stop your notifications on a device when another account signs in on it0\x01@\x01X\x01b\x0epush_token_ttlj\auser_idr\x02at\"e\n" +
+	"\rPushNotifyAll:T\x9a\xb5\x18P\b\x9b\x03\x1a#to apply your notification settings*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xd3\x02\n" +
 	"\tPushQueue\x12-\n" +
 	"\anotices\x18\x01 \x03(\v2\x13.kith.v1.PushNoticeR\anotices\x12\x14\n" +
 	"\x05turns\x18\x02 \x01(\x04R\x05turns\x12\x1e\n" +
@@ -3617,7 +3632,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:V\x9a\xb5\x18R\b\x9d\x03\x1a3to send each notification once, and to take it back0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\x97\x05\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\x97\x05\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3648,10 +3663,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x06EXPORT\x10\x05\x12\f\n" +
 	"\bDOWNLOAD\x10\x06\x12\f\n" +
 	"\bDELETION\x10\a\x12\f\n" +
-	"\bPUSH_OFF\x10\b\"\x98\x01\n" +
+	"\bPUSH_OFF\x10\b\"\xb1\x01\n" +
 	"\rPushRetracted\x12\x18\n" +
 	"\amembers\x18\x01 \x03(\rR\amembers\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:T\x9a\xb5\x18P\b\x9e\x03\x1a3to send each notification once, and to take it back0\x03@\x01X\x01j\amembersr\aends_at2\xc6\r\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:m\x9a\xb5\x18i\b\x9e\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x03@\x01X\x01j\amembersr\aends_at2\xc6\r\n" +
 	"\x04Push\x12E\n" +
 	"\x03Get\x12\x17.kith.v1.GetPushRequest\x1a\x18.kith.v1.GetPushResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\bRegister\x12\x1c.kith.v1.RegisterPushRequest\x1a\x1d.kith.v1.RegisterPushResponse\"\n" +

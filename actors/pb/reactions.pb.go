@@ -21,15 +21,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ReactRequest contains all reactions of the caller to a message. They replace the earlier
-// ones; without emoji, the caller's reactions are removed. The server stores and returns each emoji
-// in its fully-qualified form (UTS 51), so variation selectors do not matter. Skin tones do.
+// ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
+// fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
+// reactions.
 type ReactRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`    // Of the message. It must be set.
-	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"` // All of the caller's reactions to it; empty: remove them.
+	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`    // The seq of the message. Required.
+	Emoji          []string               `protobuf:"bytes,4,rep,name=emoji,proto3" json:"emoji,omitempty"` // The caller's complete set of reactions. An empty list removes them all.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -94,7 +94,7 @@ func (x *ReactRequest) GetEmoji() []string {
 
 type ReactResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Of the change; 0: the caller's reactions were already the same.
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // The seq at which the change took effect, or 0 if nothing changed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,8 +188,8 @@ func (x *ListReactionsRequest) GetSeqs() []uint64 {
 	return nil
 }
 
-// ListReactionsResponse contains the requested messages that the caller may see and that have
-// reactions. It leaves out messages whose reactions changed while the caller was not a member.
+// ListReactionsResponse contains the requested messages that are visible to the caller and have reactions.
+// It omits reactions that changed while the caller was not a member.
 type ListReactionsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      []*MessageReactions    `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
@@ -237,7 +237,7 @@ func (x *ListReactionsResponse) GetMessages() []*MessageReactions {
 type MessageReactions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`      // Seq of the message.
-	Counts        []*ReactionCount       `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"` // In the order in which they were first used.
+	Counts        []*ReactionCount       `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"` // Ordered by each emoji's first use.
 	Mine          []string               `protobuf:"bytes,3,rep,name=mine,proto3" json:"mine,omitempty"`     // The caller's reactions.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -298,7 +298,8 @@ type ReactionCount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Emoji string                 `protobuf:"bytes,1,opt,name=emoji,proto3" json:"emoji,omitempty"`
 	Count uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	// Up to three people who used this emoji; empty if members do not see each other.
+	// Up to 3 users who reacted with this emoji. Empty for tribe posts and comments, or if the caller cannot
+	// see the members.
 	UserIds       []string `protobuf:"bytes,3,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -355,17 +356,16 @@ func (x *ReactionCount) GetUserIds() []string {
 	return nil
 }
 
-// ReactionActorsRequest lists the people who reacted to a message. If `emoji` is empty, it
-// lists people with any reaction.
 type ReactionActorsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Emoji          string                 `protobuf:"bytes,3,opt,name=emoji,proto3" json:"emoji,omitempty"`
-	Cursor         string                 `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Limit          uint32                 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Return only users who reacted with this emoji. Empty means any emoji.
+	Emoji         string `protobuf:"bytes,3,opt,name=emoji,proto3" json:"emoji,omitempty"`
+	Cursor        string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReactionActorsRequest) Reset() {
@@ -436,7 +436,7 @@ func (x *ReactionActorsRequest) GetLimit() uint32 {
 type ReactionActorsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Actors        []*ReactionActor       `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // For the next page; empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -545,8 +545,8 @@ func (x *ReactionActor) GetAt() int64 {
 	return 0
 }
 
-// Reacted is sent when the reactions to a message have changed. The reactions themselves are
-// in rows, not in events, so that nothing remains of a reaction that was removed.
+// Reacted is sent to a conversation's members when a message's reactions change. It omits the emoji, so
+// that removed reactions are not kept in the log. Get the counts from ReactionCountsChanged or List.
 type Reacted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -591,7 +591,8 @@ func (x *Reacted) GetSeq() uint64 {
 	return 0
 }
 
-// ReactionCountsChanged contains the new counts after a Reacted event, for clients that are connected.
+// ReactionCountsChanged sends the new counts to connected members after a Reacted event, if every member
+// can see the message.
 type ReactionCountsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -708,7 +709,7 @@ func (x *Reaction) GetSeq() uint64 {
 // ReactionCounts contains the number of reactions to a message.
 type ReactionCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Emoji         []*EmojiTally          `protobuf:"bytes,1,rep,name=emoji,proto3" json:"emoji,omitempty"` // In the order in which they were first used.
+	Emoji         []*EmojiTally          `protobuf:"bytes,1,rep,name=emoji,proto3" json:"emoji,omitempty"` // Ordered by each emoji's first use.
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`    // Seq of the last Reacted event.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -762,7 +763,7 @@ type EmojiTally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Emoji         string                 `protobuf:"bytes,1,opt,name=emoji,proto3" json:"emoji,omitempty"`
 	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	First         []uint32               `protobuf:"varint,3,rep,packed,name=first,proto3" json:"first,omitempty"` // Member numbers of up to three people who used it.
+	First         []uint32               `protobuf:"varint,3,rep,packed,name=first,proto3" json:"first,omitempty"` // The member numbers of up to 3 users who reacted with this emoji.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -863,14 +864,14 @@ const file_actors_feature_reactions_reactions_proto_rawDesc = "" +
 	"\x15ReactionCountsChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12.\n" +
 	"\x06counts\x18\x02 \x03(\v2\x16.kith.v1.ReactionCountR\x06counts:\n" +
-	"\x92\xb5\x18\x06\bq\x10\x03\x18\x01\"\x8b\x01\n" +
+	"\x92\xb5\x18\x06\bq\x10\x03\x18\x01\"\x9c\x01\n" +
 	"\bReaction\x12\x14\n" +
 	"\x05emoji\x18\x01 \x03(\tR\x05emoji\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq:G\x9a\xb5\x18C\bP\x1a\x17to show who reacted how*\x1cconversations/<id>/reactions0\x03@\x01J\x02\x01\x02X\x02\"\x89\x01\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq:X\x9a\xb5\x18T\bP\x1a(to show who reacted and with which emoji*\x1cconversations/<id>/reactions0\x03@\x01J\x02\x01\x02X\x02\"\x84\x01\n" +
 	"\x0eReactionCounts\x12)\n" +
 	"\x05emoji\x18\x01 \x03(\v2\x13.kith.v1.EmojiTallyR\x05emoji\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq::\x9a\xb5\x186\bQ\x1a\x1cto show how many reacted how0\x03@\x01J\x01\x01X\x02j\vemoji.first\"N\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:5\x9a\xb5\x181\bQ\x1a\x17to show reaction counts0\x03@\x01J\x01\x01X\x02j\vemoji.first\"N\n" +
 	"\n" +
 	"EmojiTally\x12\x14\n" +
 	"\x05emoji\x18\x01 \x01(\tR\x05emoji\x12\x14\n" +

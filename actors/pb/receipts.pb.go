@@ -21,8 +21,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// MarkReadRequest marks everything up to a seq as read. If the seq is not that of a message,
-// the last message before it counts. The marker never moves back.
+// MarkReadRequest marks all messages up to and including `seq` as read. If `seq` is not a message, the
+// preceding message is used.
 type MarkReadRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -83,7 +83,8 @@ func (x *MarkReadRequest) GetSeq() uint64 {
 	return 0
 }
 
-// MarkReadResponse contains how far the caller has read, and what is still unread.
+// MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
+// mentions.
 type MarkReadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -144,8 +145,8 @@ func (x *MarkReadResponse) GetMentions() uint32 {
 	return 0
 }
 
-// MarkDeliveredRequest marks everything up to a seq as delivered to a device of the caller.
-// The rules for the seq are those of MarkReadRequest.
+// MarkDeliveredRequest marks all messages up to and including `seq` as delivered. If `seq` is not a
+// message, the preceding message is used.
 type MarkDeliveredRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -305,8 +306,8 @@ func (x *ReadersRequest) GetSeq() uint64 {
 type ReadersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Read  []string               `protobuf:"bytes,1,rep,name=read,proto3" json:"read,omitempty"` // Users who have read the message.
-	// Users to whom it was delivered but who have not read it. People with read receipts turned
-	// off are in neither list.
+	// Users who have received the message but not read it. Users with read receipts off appear in neither
+	// list.
 	Delivered     []string `protobuf:"bytes,2,rep,name=delivered,proto3" json:"delivered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -527,7 +528,7 @@ func (x *SharingResponse) GetOn() bool {
 type SharePageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`   // The last conversation of the previous page.
-	Change        uint32                 `protobuf:"varint,2,opt,name=change,proto3" json:"change,omitempty"` // Number of this change of the setting.
+	Change        uint32                 `protobuf:"varint,2,opt,name=change,proto3" json:"change,omitempty"` // The value of ReceiptSetting.changes that is being propagated.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,7 +704,7 @@ func (*ShareResponse) Descriptor() ([]byte, []int) {
 type DialogSummaryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	// Asks whether something changed for the caller in a commit above `since` and up to `until`.
+	// `changed` in the response covers the revisions in (since, until].
 	Since         uint64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	Until         uint64 `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`
 	Count         bool   `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"` // Also return the number of unread messages and mentions.
@@ -772,7 +773,7 @@ func (x *DialogSummaryRequest) GetCount() bool {
 type DialogSummaryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Changed       bool                   `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Time of the last message, in Unix milliseconds; 0: there is no message.
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The time of the last message in Unix milliseconds, or 0 if there is none.
 	Unread        uint32                 `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
 	Mentions      uint32                 `protobuf:"varint,4,opt,name=mentions,proto3" json:"mentions,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -840,11 +841,10 @@ func (x *DialogSummaryResponse) GetMentions() uint32 {
 type StateRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	// Selects the events that the caller missed: those of commits above `since` and up to
-	// `until`. If `since` is 0, no events are returned.
+	// Return the events committed in the revisions (since, until]. If `since` is 0, no events are returned.
 	Since         uint64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	Until         uint64 `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`
-	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // Return at most this many events, the latest ones.
+	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // The maximum number of events. The most recent ones are returned.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,17 +910,17 @@ func (x *StateRequest) GetLimit() uint32 {
 type StateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	State *DialogState           `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	// For the caller, all events after this seq are of commits above `until`.
+	// The last seq that this sync covers. Later events were committed after `until`.
 	Through uint64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
 	// In ascending order, with a Hole for each range that the caller may not see.
 	Events []*Event `protobuf:"bytes,3,rep,name=events,proto3" json:"events,omitempty"`
-	More   bool     `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"` // There are earlier missed events.
-	// Some of the missed events were deleted, or cannot be told apart from others.
+	More   bool     `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"` // Whether older missed events were omitted.
+	// Whether the device must reload, because some missed changes were deleted or cannot be determined.
 	Reset_ bool `protobuf:"varint,5,opt,name=reset,proto3" json:"reset,omitempty"`
-	// Seqs of messages that the caller deleted for themselves in this time.
+	// The seqs of messages that the caller deleted for themselves in (since, until].
 	Hidden        []uint64    `protobuf:"varint,6,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
-	Info          *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent: the caller is no longer a member.
-	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in DialogSummaryResponse; only with `until`.
+	Info          *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent if the caller is no longer a member.
+	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in DialogSummaryResponse. Set only if `until` is set.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1011,30 +1011,30 @@ func (x *StateResponse) GetAt() int64 {
 	return 0
 }
 
-// DialogInfo describes a conversation and what the member may do there. It is enough to show
-// the conversation in a list, its header, and the buttons of an open conversation. Groups.Get
-// returns the rest.
+// DialogInfo contains what a client needs to render a conversation's list entry, header and available
+// actions. Groups.Get returns the full details.
 type DialogInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
-	// Empty in a direct conversation: show the name of the other person.
+	// Empty for a direct conversation. Display the peer's name instead.
 	Name    string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Members uint32 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"` // With the owner. 0 for the followers of a page: see followers in PersonItem.
-	// Clients must subscribe to the log of a large conversation while it is open. They receive
-	// the events of a small conversation without that.
+	Members uint32 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"` // The member count, including the owner. A page's followers see 0; use `followers` in PersonItem.
+	// Whether the client must subscribe to the conversation to receive its events. Small conversations
+	// deliver events without a subscription.
 	Large bool `protobuf:"varint,4,opt,name=large,proto3" json:"large,omitempty"`
-	Role  Role `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Role of the member.
-	// The role that each action needs. The member may do an action if their role is high enough.
-	// Absent in a direct conversation, where both people may do everything.
+	Role  Role `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The caller's rank.
+	// The minimum rank for each action. Absent for a direct conversation, where both users have all of these
+	// permissions.
 	Permissions *Permissions `protobuf:"bytes,6,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	Signatures  bool         `protobuf:"varint,7,opt,name=signatures,proto3" json:"signatures,omitempty"` // Only in a channel: posts show who wrote them.
-	// Messages cannot be forwarded from here. Clients should not offer to copy them either.
+	Signatures  bool         `protobuf:"varint,7,opt,name=signatures,proto3" json:"signatures,omitempty"` // Whether a channel's posts show their authors.
+	// Whether content protection prevents forwarding. Clients should also disable copying.
 	Protected     bool   `protobuf:"varint,8,opt,name=protected,proto3" json:"protected,omitempty"`
-	ProtectedByMe bool   `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // Only in a direct conversation: the member wants it to be protected.
-	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // The member is discreet here. Nobody else sees this.
-	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // Only of a page: user id of its owner. Show their name.
-	ParentId      uint64 `protobuf:"varint,12,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                 // Id of the tribe to which a group belongs; 0: none.
-	// Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts.
+	ProtectedByMe bool   `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // In a direct conversation, whether the caller has turned on protection.
+	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // Whether the caller has discreet mode on. Other members cannot see this.
+	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // For a page, the owner's user ID. Display the owner's name as the title.
+	ParentId      uint64 `protobuf:"varint,12,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                 // The ID of the tribe that contains this group, or 0.
+	// The caller's effective rights, if they differ from what `role` and the ranks in `permissions` imply.
+	// When set, it overrides both.
 	CustomRights  *MemberRights `protobuf:"bytes,13,opt,name=custom_rights,json=customRights,proto3" json:"custom_rights,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1167,12 +1167,14 @@ type DialogState struct {
 	Last   *Event                 `protobuf:"bytes,1,opt,name=last,proto3" json:"last,omitempty"`      // The last message that the member may see.
 	Unread uint32                 `protobuf:"varint,2,opt,name=unread,proto3" json:"unread,omitempty"` // Number of unread messages; 9,999 means 9,999 or more.
 	// Number of unread messages that mention the member; 9,999 means 9,999 or more.
-	Mentions  uint32 `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`
-	Read      uint64 `protobuf:"varint,4,opt,name=read,proto3" json:"read,omitempty"` // Seq up to which the member has read.
+	Mentions uint32 `protobuf:"varint,3,opt,name=mentions,proto3" json:"mentions,omitempty"`
+	Read     uint64 `protobuf:"varint,4,opt,name=read,proto3" json:"read,omitempty"` // Seq up to which the member has read.
+	// Seq up to which messages have been delivered to the member.
 	Delivered uint64 `protobuf:"varint,5,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	// Seq up to which the other person in a direct conversation has read, if both have read
-	// receipts turned on.
-	PeerRead      uint64 `protobuf:"varint,6,opt,name=peer_read,json=peerRead,proto3" json:"peer_read,omitempty"`
+	// In a direct conversation, the seq up to which the peer has read. Set only if both users have read
+	// receipts on.
+	PeerRead uint64 `protobuf:"varint,6,opt,name=peer_read,json=peerRead,proto3" json:"peer_read,omitempty"`
+	// Like `peer_read`, but for delivery.
 	PeerDelivered uint64 `protobuf:"varint,7,opt,name=peer_delivered,json=peerDelivered,proto3" json:"peer_delivered,omitempty"`
 	Head          uint64 `protobuf:"varint,8,opt,name=head,proto3" json:"head,omitempty"` // Seq of the last event of the log.
 	unknownFields protoimpl.UnknownFields
@@ -1265,8 +1267,8 @@ func (x *DialogState) GetHead() uint64 {
 	return 0
 }
 
-// ReadMoved is sent when somebody has read up to a seq. Their own devices receive it. In a
-// direct conversation, the other person receives it too, if both have read receipts on.
+// ReadMoved is sent to a user's devices when their read marker advances. In a direct conversation, it is
+// also sent to the peer if both users have read receipts on.
 type ReadMoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1319,8 +1321,8 @@ func (x *ReadMoved) GetSeq() uint64 {
 	return 0
 }
 
-// DeliveredMoved is sent when messages up to a seq were delivered to somebody, to the same
-// people as ReadMoved.
+// DeliveredMoved is sent when messages up to a seq have been delivered to a user. It has the same
+// recipients as ReadMoved.
 type DeliveredMoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1373,7 +1375,7 @@ func (x *DeliveredMoved) GetSeq() uint64 {
 	return 0
 }
 
-// SharingChanged is sent when the user has turned read receipts on or off.
+// SharingChanged is sent to a user's devices when they turn read receipts on or off.
 type SharingChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	On            bool                   `protobuf:"varint,1,opt,name=on,proto3" json:"on,omitempty"`
@@ -1418,19 +1420,18 @@ func (x *SharingChanged) GetOn() bool {
 	return false
 }
 
-// A ReadMarker contains how far a member has read. It never moves back. When a member sends a
-// message, they have read everything before it. To write fewer rows, the row is not updated
-// for each of these messages: a message of theirs within 64 messages after the marker counts
-// as the marker. Only if they sent none in that range does their next message move the row.
+// A ReadMarker stores a member's read position, which only moves forward. Sending a message implies having
+// read all earlier ones. To save writes, most sends do not update the row: the member's latest message
+// within 64 messages after the marker is used as the read position instead.
 type ReadMarker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Revision      uint64                 `protobuf:"fixed64,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	Read          uint64                 `protobuf:"varint,2,opt,name=read,proto3" json:"read,omitempty"`           // Seq of the last message that they have read.
+	Read          uint64                 `protobuf:"varint,2,opt,name=read,proto3" json:"read,omitempty"`           // The seq of the last message read.
 	Ordinal       uint64                 `protobuf:"varint,3,opt,name=ordinal,proto3" json:"ordinal,omitempty"`     // Ordinal of that message.
-	Delivered     uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // Seq of the last message that was delivered to them.
-	Off           bool                   `protobuf:"varint,5,opt,name=off,proto3" json:"off,omitempty"`             // Their read receipts are turned off.
-	Wrote         uint64                 `protobuf:"varint,7,opt,name=wrote,proto3" json:"wrote,omitempty"`         // Ordinal of their own last message that moved the marker; 0: none.
-	Discreet      bool                   `protobuf:"varint,8,opt,name=discreet,proto3" json:"discreet,omitempty"`   // In this conversation, they show neither what they read nor that they type.
+	Delivered     uint64                 `protobuf:"varint,4,opt,name=delivered,proto3" json:"delivered,omitempty"` // The seq of the last message delivered.
+	Off           bool                   `protobuf:"varint,5,opt,name=off,proto3" json:"off,omitempty"`             // Whether the member has read receipts off.
+	Wrote         uint64                 `protobuf:"varint,7,opt,name=wrote,proto3" json:"wrote,omitempty"`         // The ordinal of the member's last message that moved the marker, or 0.
+	Discreet      bool                   `protobuf:"varint,8,opt,name=discreet,proto3" json:"discreet,omitempty"`   // Whether the member hides read receipts and typing in this conversation.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1559,12 +1560,11 @@ func (x *Mentions) GetMembers() []uint32 {
 	return nil
 }
 
-// ReceiptSetting contains the user's setting for read receipts. Without a row, they are on and
-// were never changed.
+// ReceiptSetting stores the user's read receipt setting. If there is no row, receipts are on.
 type ReceiptSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Off           bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"`
-	Changes       uint32                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"` // Number of changes of the setting.
+	Changes       uint32                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"` // Incremented on every change.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1717,7 +1717,7 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\ba\x10\x03\x18\x01\",\n" +
 	"\x0eSharingChanged\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on:\n" +
-	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xc6\x02\n" +
+	"\x92\xb5\x18\x06\bb\x10\x02\x18\x01\"\xc1\x02\n" +
 	"\n" +
 	"ReadMarker\x12 \n" +
 	"\brevision\x18\x01 \x01(\x06B\x04\xb0\xb5\x18\x01R\brevision\x12\x12\n" +
@@ -1726,12 +1726,12 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tdelivered\x18\x04 \x01(\x04R\tdelivered\x12\x10\n" +
 	"\x03off\x18\x05 \x01(\bR\x03off\x12\x1a\n" +
 	"\x05wrote\x18\a \x01(\x04B\x04\xb0\xb5\x18\x01R\x05wrote\x12\x1a\n" +
-	"\bdiscreet\x18\b \x01(\bR\bdiscreet:t\x9a\xb5\x18p\b@\x1aFto count what is unread and to tell the others, if the member wants to*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x85\x01\n" +
+	"\bdiscreet\x18\b \x01(\bR\bdiscreet:o\x9a\xb5\x18k\b@\x1aAto count unread messages and send read receipts if you allow them*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"}\n" +
 	"\bMentions\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:_\x9a\xb5\x18[\bA\x1aEto count mentions, and to count them no more when the message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x8a\x01\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers:W\x9a\xb5\x18S\bA\x1a=to count mentions and update the count when a message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x82\x01\n" +
 	"\x0eReceiptSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\rR\achanges:L\x9a\xb5\x18H\bB\x1a4to share how far they have read only if they want to*\bsettings0\x01@\x01X\x012\xa5\x06\n" +
+	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\xa5\x06\n" +
 	"\bReceipts\x12\\\n" +
 	"\bMarkRead\x12\x18.kith.v1.MarkReadRequest\x1a\x19.kith.v1.MarkReadResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +
 	"\rMarkDelivered\x12\x1d.kith.v1.MarkDeliveredRequest\x1a\x1e.kith.v1.MarkDeliveredResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12Z\n" +

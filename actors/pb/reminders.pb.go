@@ -26,7 +26,7 @@ type SetReminderRequest struct {
 	RequestId      string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, at most 366 days ahead. A time that has passed means now.
+	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -306,8 +306,8 @@ type ReminderItem struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`      // Unix milliseconds.
-	Due            bool                   `protobuf:"varint,4,opt,name=due,proto3" json:"due,omitempty"`    // Its time has come.
-	Quote          *Quote                 `protobuf:"bytes,5,opt,name=quote,proto3" json:"quote,omitempty"` // Absent if the message is gone, if the caller may not read it any more, or if they have hidden its dialog.
+	Due            bool                   `protobuf:"varint,4,opt,name=due,proto3" json:"due,omitempty"`    // Whether the reminder has fired.
+	Quote          *Quote                 `protobuf:"bytes,5,opt,name=quote,proto3" json:"quote,omitempty"` // Absent if the message was deleted, is no longer readable, or is in a hidden dialog.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -469,7 +469,7 @@ type ReminderQuoteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // It is refused if the message is deleted before this time.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // Fail if the message expires before this time, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -569,7 +569,8 @@ func (x *ReminderQuoteResponse) GetQuote() *Quote {
 	return nil
 }
 
-// RemindersChanged is sent when the user has set or cancelled a reminder. Reminders.List returns the new state.
+// RemindersChanged is sent to a user's devices when a reminder is set or canceled. Call Reminders.List for
+// the new state.
 type RemindersChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -606,11 +607,11 @@ func (*RemindersChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_reminders_reminders_proto_rawDescGZIP(), []int{11}
 }
 
-// ReminderDue is sent when the time of a reminder has come.
+// ReminderDue is sent to a user's devices when a reminder is due.
 type ReminderDue struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of the message.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the message.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -659,11 +660,11 @@ func (x *ReminderDue) GetSeq() uint64 {
 	return 0
 }
 
-// A Reminder is the wish of a user to see a message again.
+// A Reminder stores when to remind the user of a message.
 type Reminder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`                          // Unix milliseconds.
-	FiredAt       int64                  `protobuf:"varint,2,opt,name=fired_at,json=firedAt,proto3" json:"fired_at,omitempty"` // Unix milliseconds; 0: not yet.
+	FiredAt       int64                  `protobuf:"varint,2,opt,name=fired_at,json=firedAt,proto3" json:"fired_at,omitempty"` // Unix milliseconds, or 0 while pending.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -752,10 +753,10 @@ const file_actors_feature_reminders_reminders_proto_rawDesc = "" +
 	"\x10RemindersChanged:\v\x92\xb5\x18\a\b\xf0\x05\x10\x02\x18\x01\"U\n" +
 	"\vReminderDue\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf1\x05\x10\x02\x18\x01\"\xc3\x01\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xf1\x05\x10\x02\x18\x01\"\xb8\x01\n" +
 	"\bReminder\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x19\n" +
-	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x8b\x01\x9a\xb5\x18\x86\x01\b\xf8\x03\x1a=to remind them of a message at the time that they have chosen*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\freminder_ttlr\bfired_at2\xbd\x03\n" +
+	"\bfired_at\x18\x02 \x01(\x03R\afiredAt:\x80\x01\x9a\xb5\x18|\b\xf8\x03\x1a3to remind you about a message at the time you chose*\treminders0\x01@\x01J\x02\x06\x06R\fconversationR\amessageX\x01b\freminder_ttlr\bfired_at2\xbd\x03\n" +
 	"\tReminders\x12J\n" +
 	"\x03Set\x12\x1b.kith.v1.SetReminderRequest\x1a\x1c.kith.v1.SetReminderResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
 	"\x06Cancel\x12\x1e.kith.v1.CancelReminderRequest\x1a\x1f.kith.v1.CancelReminderResponse\"\n" +

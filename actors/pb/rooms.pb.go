@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// When a room is busy or a connection is slow, low messages are refused or dropped first, and high ones last.
+// When a room is busy or a connection is slow, low-priority messages are rejected or dropped first.
 type SendToRoomRequest_Priority int32
 
 const (
@@ -77,7 +77,7 @@ const (
 	RoomStatus_KIND_UNSPECIFIED RoomStatus_Kind = 0
 	RoomStatus_BANNED           RoomStatus_Kind = 1
 	RoomStatus_MUTED            RoomStatus_Kind = 2
-	RoomStatus_ALLOWED          RoomStatus_Kind = 3 // They may speak while all are muted.
+	RoomStatus_ALLOWED          RoomStatus_Kind = 3 // Allowlisted: can send messages even if `muted_all` is set.
 	RoomStatus_ADMIN            RoomStatus_Kind = 4
 	RoomStatus_OWNER            RoomStatus_Kind = 5
 )
@@ -129,14 +129,14 @@ func (RoomStatus_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{39, 0}
 }
 
-// RoomInfo has what everybody in a room knows about it.
+// RoomInfo contains the details of a room that all occupants can see.
 type RoomInfo struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement   string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	Seats          uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"`                       // How many people may be there at once. The owner and admins get in also if it is full.
-	MutedAll       bool                   `protobuf:"varint,5,opt,name=muted_all,json=mutedAll,proto3" json:"muted_all,omitempty"` // Only the owner, admins and those on the allow-list may speak.
+	Seats          uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"`                       // The maximum number of occupants. Admins and the owner can enter a full room.
+	MutedAll       bool                   `protobuf:"varint,5,opt,name=muted_all,json=mutedAll,proto3" json:"muted_all,omitempty"` // If true, only the owner, admins and allowlisted users can send messages.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -206,13 +206,13 @@ func (x *RoomInfo) GetMutedAll() bool {
 	return false
 }
 
-// CreateRoomRequest must have a request_id: the id of the room is computed from it.
+// CreateRoomRequest requires a request_id, from which the room's ID is derived.
 type CreateRoomRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement  string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	Seats         uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"` // 0: as many as the policy allows.
+	Seats         uint32                 `protobuf:"varint,4,opt,name=seats,proto3" json:"seats,omitempty"` // The maximum number of occupants, at least 2. Zero means the policy's limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,10 +366,10 @@ func (x *GetRoomRequest) GetConversationId() uint64 {
 type GetRoomResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Room          *RoomInfo              `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
-	People        uint32                 `protobuf:"varint,2,opt,name=people,proto3" json:"people,omitempty"`                                // How many are there now.
-	Status        RoomStatus_Kind        `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.RoomStatus_Kind" json:"status,omitempty"`   // Of the caller.
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                  // When the caller may speak again, in Unix milliseconds; 0: no time is set.
-	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // The role that the caller can accept.
+	People        uint32                 `protobuf:"varint,2,opt,name=people,proto3" json:"people,omitempty"`                                // The current number of occupants.
+	Status        RoomStatus_Kind        `protobuf:"varint,3,opt,name=status,proto3,enum=kith.v1.RoomStatus_Kind" json:"status,omitempty"`   // The caller's status.
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`                                  // When the caller's mute expires, in Unix milliseconds. Zero if there is no timed mute.
+	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // The role offered to the caller, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,7 +446,7 @@ type ChangeRoomRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name           *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
 	Announcement   *string                `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
-	Seats          *uint32                `protobuf:"varint,5,opt,name=seats,proto3,oneof" json:"seats,omitempty"` // As in CreateRoomRequest. Who is there may stay.
+	Seats          *uint32                `protobuf:"varint,5,opt,name=seats,proto3,oneof" json:"seats,omitempty"` // As in CreateRoomRequest. Lowering it does not remove occupants.
 	MutedAll       *bool                  `protobuf:"varint,6,opt,name=muted_all,json=mutedAll,proto3,oneof" json:"muted_all,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -650,8 +650,8 @@ func (*DissolveRoomResponse) Descriptor() ([]byte, []int) {
 
 type OwnRoomsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // 20 is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The default and maximum is 20.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,7 +703,7 @@ func (x *OwnRoomsRequest) GetLimit() uint32 {
 type OwnRoomsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rooms         []*GetRoomResponse     `protobuf:"bytes,1,rep,name=rooms,proto3" json:"rooms,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -851,8 +851,8 @@ func (*SendToRoomResponse) Descriptor() ([]byte, []int) {
 type RoomPeopleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // 100 is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The default and maximum is 100.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -910,9 +910,9 @@ func (x *RoomPeopleRequest) GetLimit() uint32 {
 
 type RoomPeopleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Only admins see other statuses than ADMIN and OWNER.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
-	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`  // Of all who are there.
+	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Statuses other than ADMIN and OWNER are visible only to admins and the owner.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`  // The total number of occupants, including hidden ones.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -973,8 +973,8 @@ type SetRoomStatusRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId         string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Kind           RoomStatus_Kind        `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"` // KIND_UNSPECIFIED: they are like everybody else.
-	Seconds        uint32                 `protobuf:"varint,5,opt,name=seconds,proto3" json:"seconds,omitempty"`                        // Only with MUTED: for how long, up to 366 days; 0: until it is lifted.
+	Kind           RoomStatus_Kind        `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"` // KIND_UNSPECIFIED clears the status.
+	Seconds        uint32                 `protobuf:"varint,5,opt,name=seconds,proto3" json:"seconds,omitempty"`                        // For MUTED, the duration, up to 366 days. Zero mutes indefinitely.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1084,7 +1084,7 @@ type AnswerRoomOfferRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Accept         RoomStatus_Kind        `protobuf:"varint,3,opt,name=accept,proto3,enum=kith.v1.RoomStatus_Kind" json:"accept,omitempty"` // The role that was offered; KIND_UNSPECIFIED: they decline.
+	Accept         RoomStatus_Kind        `protobuf:"varint,3,opt,name=accept,proto3,enum=kith.v1.RoomStatus_Kind" json:"accept,omitempty"` // The offered role to accept it, or KIND_UNSPECIFIED to decline.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1179,8 +1179,8 @@ func (*AnswerRoomOfferResponse) Descriptor() ([]byte, []int) {
 type RoomStatusesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1239,7 +1239,7 @@ func (x *RoomStatusesRequest) GetLimit() uint32 {
 type RoomStatusesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*RoomStatus          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1293,7 +1293,7 @@ type SetRoomAttributeRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Key            string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`     // 1 to 128 characters, without control characters.
-	Value          string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // Up to 4,096 characters; empty: the attribute is deleted.
+	Value          string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // Up to 4,096 characters. An empty value deletes the attribute.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1395,7 +1395,7 @@ func (*SetRoomAttributeResponse) Descriptor() ([]byte, []int) {
 type RoomAttributesRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1447,7 +1447,7 @@ func (x *RoomAttributesRequest) GetCursor() string {
 type RoomAttributesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attributes    []*RoomAttribute       `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1707,7 +1707,7 @@ func (x *IsInRoomResponse) GetYes() bool {
 type ApplyRoomBlockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"` // Empty: they have turned out to be a minor, so all in their room check whether they may stay.
+	Blocked       string                 `protobuf:"bytes,2,opt,name=blocked,proto3" json:"blocked,omitempty"` // Empty if the user turned out to be a minor, so all occupants must recheck their access.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1796,8 +1796,8 @@ type NoteRoomRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Role           Role                   `protobuf:"varint,3,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // ROLE_UNSPECIFIED: they do not run it.
-	Beside         []string               `protobuf:"bytes,4,rep,name=beside,proto3" json:"beside,omitempty"`                // Their new owner or admins, whom they may have blocked before.
+	Role           Role                   `protobuf:"varint,3,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // ROLE_UNSPECIFIED if the user is neither the owner nor an admin.
+	Beside         []string               `protobuf:"bytes,4,rep,name=beside,proto3" json:"beside,omitempty"`                // The new owner or admins, to check against this user's blocks.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1896,13 +1896,13 @@ func (*NoteRoomResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_rooms_rooms_proto_rawDescGZIP(), []int{32}
 }
 
-// RoomMessage is a message in a room. Nobody can get it later.
+// RoomMessage delivers a message to a room's current occupants. It cannot be retrieved later.
 type RoomMessage struct {
 	state         protoimpl.MessageState     `protogen:"open.v1"`
-	UserId        string                     `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty: the tenant's server.
+	UserId        string                     `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The sender. Empty if the app's backend sent the message.
 	Content       *Content                   `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	Priority      SendToRoomRequest_Priority `protobuf:"varint,3,opt,name=priority,proto3,enum=kith.v1.SendToRoomRequest_Priority" json:"priority,omitempty"`
-	Role          Role                       `protobuf:"varint,4,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the speaker, if they are an admin or the owner.
+	Role          Role                       `protobuf:"varint,4,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The sender's role, if they are an admin or the owner.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1965,12 +1965,14 @@ func (x *RoomMessage) GetRole() Role {
 	return Role_ROLE_UNSPECIFIED
 }
 
-// RoomOccupancy says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People.
+// RoomOccupancy is sent to a room's occupants when users enter or leave, at most once per second. It
+// contains only counts; call Rooms.People for the list.
 type RoomOccupancy struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        uint32                 `protobuf:"varint,1,opt,name=people,proto3" json:"people,omitempty"` // How many are there now.
-	Came          uint32                 `protobuf:"varint,2,opt,name=came,proto3" json:"came,omitempty"`     // Since the last RoomOccupancy.
-	Went          uint32                 `protobuf:"varint,3,opt,name=went,proto3" json:"went,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People uint32                 `protobuf:"varint,1,opt,name=people,proto3" json:"people,omitempty"` // The current number of occupants.
+	Came   uint32                 `protobuf:"varint,2,opt,name=came,proto3" json:"came,omitempty"`     // The number of users who entered since the previous RoomOccupancy.
+	// The number of users who left since the previous RoomOccupancy.
+	Went          uint32 `protobuf:"varint,3,opt,name=went,proto3" json:"went,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2026,7 +2028,7 @@ func (x *RoomOccupancy) GetWent() uint32 {
 	return 0
 }
 
-// RoomChanged contains a room after a change.
+// RoomChanged is sent to a room's occupants when its details change.
 type RoomChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Room          *RoomInfo              `protobuf:"bytes,1,opt,name=room,proto3" json:"room,omitempty"`
@@ -2071,7 +2073,8 @@ func (x *RoomChanged) GetRoom() *RoomInfo {
 	return nil
 }
 
-// RoomAttributeSet contains an attribute after a change. Without a value it was deleted.
+// RoomAttributeSet is sent to a room's occupants when an attribute changes. An empty value means that it
+// was deleted.
 type RoomAttributeSet struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -2124,7 +2127,7 @@ func (x *RoomAttributeSet) GetValue() string {
 	return ""
 }
 
-// RoomStatusChanged tells somebody who is in a room their new status.
+// RoomStatusChanged is sent to an occupant when their own status changes or they are offered a role.
 type RoomStatusChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          RoomStatus_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"`
@@ -2185,11 +2188,12 @@ func (x *RoomStatusChanged) GetOffered() RoomStatus_Kind {
 	return RoomStatus_KIND_UNSPECIFIED
 }
 
-// A Room has what a room needs besides its Conversation. A room that was dissolved has none.
+// A Room holds the room settings that are not in the Conversation row. It is deleted when the room is
+// dissolved.
 type Room struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	OwnerId       string                 `protobuf:"bytes,1,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"`
-	Seats         uint32                 `protobuf:"varint,2,opt,name=seats,proto3" json:"seats,omitempty"` // 0: as many as the policy allows.
+	Seats         uint32                 `protobuf:"varint,2,opt,name=seats,proto3" json:"seats,omitempty"` // The maximum number of occupants, at least 2. Zero means the policy's limit.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2238,14 +2242,15 @@ func (x *Room) GetSeats() uint32 {
 	return 0
 }
 
-// A RoomStatus sets somebody apart in a room, whether they are there or not. A person has at most one.
+// A RoomStatus is a user's role or restriction in a room. It persists after the user leaves. Each user has
+// at most one.
 type RoomStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Kind          RoomStatus_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.RoomStatus_Kind" json:"kind,omitempty"`
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                  // Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted.
+	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                  // For MUTED, when the mute expires, in Unix milliseconds. Zero means never.
 	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`                                  // Unix milliseconds.
-	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // ADMIN or OWNER: they were asked to be that, and have not answered.
+	Offered       RoomStatus_Kind        `protobuf:"varint,5,opt,name=offered,proto3,enum=kith.v1.RoomStatus_Kind" json:"offered,omitempty"` // ADMIN or OWNER, if the user has a pending offer of that role.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2315,7 +2320,7 @@ func (x *RoomStatus) GetOffered() RoomStatus_Kind {
 	return RoomStatus_KIND_UNSPECIFIED
 }
 
-// A RoomAttribute is a value that an app keeps with a room.
+// A RoomAttribute is an app-defined key-value pair on a room.
 type RoomAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -2368,7 +2373,7 @@ func (x *RoomAttribute) GetValue() string {
 	return ""
 }
 
-// An OwnRoom is a room that the user runs.
+// An OwnRoom is a room in which the user is the owner or an admin.
 type OwnRoom struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
@@ -2560,7 +2565,7 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\aoffered\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered:\v\x92\xb5\x18\a\b\x94\x05\x10\x03\x18\x01\"p\n" +
 	"\x04Room\x12\x19\n" +
 	"\bowner_id\x18\x01 \x01(\tR\aownerId\x12\x14\n" +
-	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto decide who may enter a room0\x01@\x01X\x01j\bowner_id\"\xd6\x02\n" +
+	"\x05seats\x18\x02 \x01(\rR\x05seats:7\x9a\xb5\x183\b\x90\x03\x1a\x1eto control who can join a room0\x01@\x01X\x01j\bowner_id\"\xd8\x02\n" +
 	"\n" +
 	"RoomStatus\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12,\n" +
@@ -2575,12 +2580,12 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x05MUTED\x10\x02\x12\v\n" +
 	"\aALLOWED\x10\x03\x12\t\n" +
 	"\x05ADMIN\x10\x04\x12\t\n" +
-	"\x05OWNER\x10\x05:I\x9a\xb5\x18E\b\x91\x03\x1a0to decide who may enter, speak in and run a room0\x01@\x01J\x01\x03X\x01r\x05until\"x\n" +
+	"\x05OWNER\x10\x05:K\x9a\xb5\x18G\b\x91\x03\x1a2to control who can join, post in and manage a room0\x01@\x01J\x01\x03X\x01r\x05until\"y\n" +
 	"\rRoomAttribute\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:?\x9a\xb5\x18;\b\x92\x03\x1a(to keep what an app needs to show a room0\x03@\x01J\x01\bR\x03keyX\x01\"k\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:@\x9a\xb5\x18<\b\x92\x03\x1a)to keep an app’s custom room attributes0\x03@\x01J\x01\bR\x03keyX\x01\"c\n" +
 	"\aOwnRoom\x12!\n" +
-	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:=\x9a\xb5\x189\b\x93\x03\x1a$to list the rooms that a person runs*\x05rooms0\x01@\x01J\x01\x04X\x012\x8e\f\n" +
+	"\x04role\x18\x01 \x01(\x0e2\r.kith.v1.RoleR\x04role:5\x9a\xb5\x181\b\x93\x03\x1a\x1cto list the rooms you manage*\x05rooms0\x01@\x01J\x01\x04X\x012\x8e\f\n" +
 	"\x05Rooms\x12M\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateRoomRequest\x1a\x1b.kith.v1.CreateRoomResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12X\n" +

@@ -24,12 +24,12 @@ const (
 type SearchFilter_Kind int32
 
 const (
-	SearchFilter_KIND_UNSPECIFIED SearchFilter_Kind = 0 // Any.
-	SearchFilter_IMAGE            SearchFilter_Kind = 1 // Also albums and posts with one.
-	SearchFilter_VIDEO            SearchFilter_Kind = 2 // The same.
+	SearchFilter_KIND_UNSPECIFIED SearchFilter_Kind = 0 // Any kind of message.
+	SearchFilter_IMAGE            SearchFilter_Kind = 1 // Includes albums and posts that contain an image.
+	SearchFilter_VIDEO            SearchFilter_Kind = 2 // Includes albums and posts that contain a video.
 	SearchFilter_VOICE            SearchFilter_Kind = 3
 	SearchFilter_FILE             SearchFilter_Kind = 4
-	SearchFilter_LINK             SearchFilter_Kind = 5 // Also texts with one.
+	SearchFilter_LINK             SearchFilter_Kind = 5 // Includes text messages that contain a link.
 	SearchFilter_LOCATION         SearchFilter_Kind = 6
 )
 
@@ -82,21 +82,23 @@ func (SearchFilter_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_search_search_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// SearchFilter says which messages are wanted. They must meet all of it, and it must not be empty.
+// SearchFilter selects the messages that match all of its fields. At least one of `words`, `from` and
+// `kind` is required.
 type SearchFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Up to 256 characters, in up to 16 words. They are looked for in texts, captions, names of files, and titles of links,
-	// without regard to capitals and accents.
+	// The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
+	// and link titles, ignoring case and accents.
 	//
-	// An English or Russian word also finds its other forms, and a word of three letters or more finds those that begin with it.
-	// Chinese, Japanese, Korean and Thai are found anywhere in a sentence. Words in "quotation marks" must stand exactly so.
-	// Only if nothing is found, one typo is forgiven in each word of four letters or more, but not in its first letter.
+	// English and Russian words also match their inflected forms, and words of 3 or more letters match as
+	// prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
+	// marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
+	// first letter, in each word of 4 or more letters.
 	Words           string            `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	From            string            `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // User id of the author.
-	Since           int64             `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Unix milliseconds: at or after this time.
-	Before          int64             `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Unix milliseconds: before this time; 0: up to now.
+	From            string            `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`      // The author's user ID.
+	Since           int64             `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`   // Matches messages sent at or after this time, in Unix milliseconds.
+	Before          int64             `protobuf:"varint,4,opt,name=before,proto3" json:"before,omitempty"` // Matches messages sent before this time, in Unix milliseconds. Zero means no limit.
 	Kind            SearchFilter_Kind `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.SearchFilter_Kind" json:"kind,omitempty"`
-	WithoutComments bool              `protobuf:"varint,6,opt,name=without_comments,json=withoutComments,proto3" json:"without_comments,omitempty"` // Of tribes and pages only the posts.
+	WithoutComments bool              `protobuf:"varint,6,opt,name=without_comments,json=withoutComments,proto3" json:"without_comments,omitempty"` // If true, searches only the posts of tribes and pages.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -176,8 +178,8 @@ func (x *SearchFilter) GetWithoutComments() bool {
 type SearchMessagesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Filter        *SearchFilter          `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page, with the same `filter`; empty: the first.
-	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The default is 20, the maximum 50.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page of the same `filter`. Omit it for the first page.
+	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Default 20, maximum 50.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -237,10 +239,11 @@ type SearchWithinRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Filter         *SearchFilter          `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in SearchMessagesRequest.
-	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page of the same `filter`. Omit it for the first page.
+	// The page size. Default 20, maximum 50.
+	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchWithinRequest) Reset() {
@@ -304,12 +307,14 @@ func (x *SearchWithinRequest) GetLimit() uint32 {
 type SearchMessagesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Found []*FoundMessage        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
-	// Empty: there is no more. In a very long history a page may be short, or even empty, and still have a cursor.
+	// The cursor for the next page. In a very long history, a page can be short or empty, so keep paging
+	// until the cursor is empty.
 	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Fuzzy  bool   `protobuf:"varint,3,opt,name=fuzzy,proto3" json:"fuzzy,omitempty"` // Nothing has these words, so these are messages with similar ones.
-	// About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later.
+	Fuzzy  bool   `protobuf:"varint,3,opt,name=fuzzy,proto3" json:"fuzzy,omitempty"` // Whether the results are approximate matches, because nothing matched exactly.
+	// The approximate number of messages that were skipped because they are not indexed yet. If nonzero,
+	// retry later for complete results.
 	Unindexed     uint64 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
-	OlderComments bool   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"` // Search.Messages has left out the comments on older posts. Search.Within finds them.
+	OlderComments bool   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"` // Whether comments on older posts were skipped. Use Search.Within to search them.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -379,24 +384,26 @@ func (x *SearchMessagesResponse) GetOlderComments() bool {
 	return false
 }
 
-// A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. If `comment`
-// is set, conversation_id and seq are those of the post, and all else is about the comment.
+// A FoundMessage is a search result with an excerpt. To load the full message, call Messages.History with
+// `around`. If `comment` is set, `conversation_id` and `seq` identify the post, and the other fields
+// describe the comment.
 type FoundMessage struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	At             int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // User id of the author; empty: it has none.
+	By             string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // The author's user ID. Empty if the message has no author.
 	Kind           SearchFilter_Kind      `protobuf:"varint,5,opt,name=kind,proto3,enum=kith.v1.SearchFilter_Kind" json:"kind,omitempty"`
-	Excerpt        string                 `protobuf:"bytes,6,opt,name=excerpt,proto3" json:"excerpt,omitempty"` // Up to 160 characters around the first word that was found, with "…" where it is cut.
-	Words          []*FoundWord           `protobuf:"bytes,7,rep,name=words,proto3" json:"words,omitempty"`
-	Forwarded      bool                   `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                // The words are not those of `by`.
-	Generated      bool                   `protobuf:"varint,9,opt,name=generated,proto3" json:"generated,omitempty"`                // A model has written them. Clients must show that.
-	Comment        uint64                 `protobuf:"varint,10,opt,name=comment,proto3" json:"comment,omitempty"`                   // Seq of a comment in the thread of the post; 0: the message itself was found.
-	ThreadId       uint64                 `protobuf:"varint,11,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // With `comment`.
-	PostAt         int64                  `protobuf:"varint,12,opt,name=post_at,json=postAt,proto3" json:"post_at,omitempty"`       // With `comment`: the time of its post, by which it is ordered, in Unix milliseconds.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Excerpt        string                 `protobuf:"bytes,6,opt,name=excerpt,proto3" json:"excerpt,omitempty"` // Up to 160 characters around the first match, with "…" marking truncation.
+	// Up to 16 ranges of `excerpt` to highlight.
+	Words         []*FoundWord `protobuf:"bytes,7,rep,name=words,proto3" json:"words,omitempty"`
+	Forwarded     bool         `protobuf:"varint,8,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                // Whether `by` forwarded the message rather than wrote it.
+	Generated     bool         `protobuf:"varint,9,opt,name=generated,proto3" json:"generated,omitempty"`                // Whether a model wrote the message. Clients must label such messages.
+	Comment       uint64       `protobuf:"varint,10,opt,name=comment,proto3" json:"comment,omitempty"`                   // The comment's seq in its thread. Zero if the result is not a comment.
+	ThreadId      uint64       `protobuf:"varint,11,opt,name=thread_id,json=threadId,proto3" json:"thread_id,omitempty"` // For a comment, the ID of its thread.
+	PostAt        int64        `protobuf:"varint,12,opt,name=post_at,json=postAt,proto3" json:"post_at,omitempty"`       // For a comment, the time of its post in Unix milliseconds, which determines the sort order.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FoundMessage) Reset() {
@@ -513,7 +520,7 @@ func (x *FoundMessage) GetPostAt() int64 {
 	return 0
 }
 
-// A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does.
+// A FoundWord is a matching range in an excerpt, measured in UTF-16 code units like TextEntity.
 type FoundWord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Offset        uint32                 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
@@ -568,8 +575,8 @@ func (x *FoundWord) GetLength() uint32 {
 
 type SearchNamesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Words         string                 `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`   // Each must begin a word of the name, or the username. A typo is forgiven if nothing else is found.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Words         string                 `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`   // Each word must be a prefix of the username or of a word in the name. If nothing matches, one typo is allowed.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Omit it for the first page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -622,7 +629,7 @@ type SearchNamesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Conversations []*FoundConversation   `protobuf:"bytes,2,rep,name=conversations,proto3" json:"conversations,omitempty"`
-	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: there is no more. A page looks at up to 1,000 names, and may have none of them.
+	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. Each page scans up to 1,000 names and may have no matches.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -749,7 +756,7 @@ func (x *FoundConversation) GetMembers() uint32 {
 type SearchMembersRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Words          string                 `protobuf:"bytes,2,opt,name=words,proto3" json:"words,omitempty"` // Each must begin a word of the name, or the username.
+	Words          string                 `protobuf:"bytes,2,opt,name=words,proto3" json:"words,omitempty"` // Each word must be a prefix of the username or of a word in the name.
 	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -809,7 +816,7 @@ func (x *SearchMembersRequest) GetCursor() string {
 type SearchMembersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*PersonItem          `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in SearchNamesResponse.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty on the last page. Each page scans up to 1,000 names and may have no matches.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -895,10 +902,11 @@ func (*FrequentRequest) Descriptor() ([]byte, []int) {
 }
 
 type FrequentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*FrequentDialog      `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Up to 30, the most frequent first.
-	Groups        []*FrequentDialog      `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"` // The same for groups, channels and tribes.
-	Off           bool                   `protobuf:"varint,3,opt,name=off,proto3" json:"off,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	People []*FrequentDialog      `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Up to 30 direct chats, most frequent first.
+	Groups []*FrequentDialog      `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"` // Up to 30 groups, channels and tribes, most frequent first.
+	// Whether the caller has turned the list off with SetFrequent.
+	Off           bool `protobuf:"varint,3,opt,name=off,proto3" json:"off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -957,7 +965,7 @@ func (x *FrequentResponse) GetOff() bool {
 type FrequentDialog struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Peer           string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"` // Only of a person: their user id.
+	Peer           string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"` // For a direct chat, the other user's ID.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1188,14 +1196,15 @@ type SearchPartRequest struct {
 	Filter         *SearchFilter          `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	Fuzzy          bool                   `protobuf:"varint,3,opt,name=fuzzy,proto3" json:"fuzzy,omitempty"`
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	BeforeSeq      uint64                 `protobuf:"varint,5,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // Only messages before this one; 0: all.
-	Max            *SearchCost            `protobuf:"bytes,6,opt,name=max,proto3" json:"max,omitempty"`                               // How much it may read.
-	// Only what is ordered at or after this time, and before that one, can get into the page. Unix milliseconds; 0: any.
+	BeforeSeq      uint64                 `protobuf:"varint,5,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // Searches only messages before this seq. Zero means all.
+	Max            *SearchCost            `protobuf:"bytes,6,opt,name=max,proto3" json:"max,omitempty"`                               // The read budget.
+	// Only results that sort in [since, before) can still make the page. Both are in Unix milliseconds, and
+	// zero means no limit.
 	Since         int64  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
 	Before        int64  `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
-	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // Under the post just before before_seq, only comments before this one; 0: all.
-	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Only so many of the latest are searched, as far as `max` allows; 0: all, in pages.
-	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // A tribe or a page asks the thread of a post that the caller reads.
+	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // For the post at before_seq - 1, searches only comments before this seq. Zero means all.
+	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Searches at most this many of the newest threads. Zero pages through all threads.
+	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // Set when a tribe or page queries a thread after checking access to its post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1310,8 +1319,8 @@ func (x *SearchPartRequest) GetFromAbove() bool {
 type SearchPartResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Found         []*FoundMessage        `protobuf:"bytes,1,rep,name=found,proto3" json:"found,omitempty"`
-	Stopped       *FoundMessage          `protobuf:"bytes,2,opt,name=stopped,proto3" json:"stopped,omitempty"` // Set if it has not looked at the messages before this seq and time.
-	Cost          *SearchCost            `protobuf:"bytes,3,opt,name=cost,proto3" json:"cost,omitempty"`       // How much it has read.
+	Stopped       *FoundMessage          `protobuf:"bytes,2,opt,name=stopped,proto3" json:"stopped,omitempty"` // If the budget ran out, the position before which nothing was searched.
+	Cost          *SearchCost            `protobuf:"bytes,3,opt,name=cost,proto3" json:"cost,omitempty"`       // The budget that was used.
 	Unindexed     uint64                 `protobuf:"varint,4,opt,name=unindexed,proto3" json:"unindexed,omitempty"`
 	OlderComments bool                   `protobuf:"varint,5,opt,name=older_comments,json=olderComments,proto3" json:"older_comments,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1385,11 +1394,11 @@ func (x *SearchPartResponse) GetOlderComments() bool {
 
 type SearchCost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`         // Of the index.
-	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"`     // Messages that the index has named, but that were not wanted.
-	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`       // Messages that are not in the index yet.
-	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`       // Of rows and texts; those of a text count several times for many words.
-	Comments      uint32                 `protobuf:"varint,5,opt,name=comments,proto3" json:"comments,omitempty"` // That were looked at; a thread counts as several.
+	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`         // Index rows read.
+	Misses        uint32                 `protobuf:"varint,2,opt,name=misses,proto3" json:"misses,omitempty"`     // Index hits that turned out not to match.
+	Fresh         uint32                 `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"`       // Unindexed messages read from the log.
+	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`       // Bytes of rows and text read. Text is weighted by the number of query words.
+	Comments      uint32                 `protobuf:"varint,5,opt,name=comments,proto3" json:"comments,omitempty"` // Comments scanned, plus a fixed cost per thread.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1687,7 +1696,8 @@ func (x *RateDialogResponse) GetRating() float64 {
 	return 0
 }
 
-// FrequentSetting says which messages count for the people and groups to whom the user writes most.
+// FrequentSetting stores whether the user's list of frequent chats is off, and the time from which
+// messages count.
 type FrequentSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Off           bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"`
@@ -1740,11 +1750,11 @@ func (x *FrequentSetting) GetSince() int64 {
 	return 0
 }
 
-// A FrequentForgotten is a dialog that the user has taken out of that list.
+// A FrequentForgotten records when the user removed a chat from the list of frequent chats.
 type FrequentForgotten struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"` // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // By then, earlier messages do not count anyway.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When the row expires. By then, the excluded messages are too old to count.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1921,13 +1931,13 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\vcounts_from\x18\x02 \x01(\x03R\n" +
 	"countsFrom\",\n" +
 	"\x12RateDialogResponse\x12\x16\n" +
-	"\x06rating\x18\x01 \x01(\x01R\x06rating\"\xb4\x01\n" +
+	"\x06rating\x18\x01 \x01(\x01R\x06rating\"\xa2\x01\n" +
 	"\x0fFrequentSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since:y\x9a\xb5\x18u\b\xb0\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01X\x01\"\xd4\x01\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since:g\x9a\xb5\x18c\b\xb0\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01X\x01\"\xc0\x01\n" +
 	"\x11FrequentForgotten\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until:\x92\x01\x9a\xb5\x18\x8d\x01\b\xb1\x03\x1aYto suggest nobody to whom the user often writes, or to count only later messages for that*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x93\b\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until:\x7f\x9a\xb5\x18{\b\xb1\x03\x1aGto remember that you turned off or cleared frequent contact suggestions*\x0fsearch/frequent0\x01@\x01J\x01\x06R\fconversationX\x01r\x05until2\x93\b\n" +
 	"\x06Search\x12[\n" +
 	"\bMessages\x12\x1e.kith.v1.SearchMessagesRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xa8\x01\x01\x90\x02\x01\x12h\n" +
 	"\x06Within\x12\x1c.kith.v1.SearchWithinRequest\x1a\x1f.kith.v1.SearchMessagesResponse\"\x1f\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\xa8\x01\x01\x90\x02\x01\x12Z\n" +

@@ -25,14 +25,14 @@ type Credential_Method int32
 
 const (
 	Credential_METHOD_UNSPECIFIED Credential_Method = 0
-	Credential_MAIL               Credential_Method = 1 // A code that is sent to an address.
-	Credential_PHONE              Credential_Method = 2 // A code that is sent to a number, or a call.
+	Credential_MAIL               Credential_Method = 1 // A code sent by email.
+	Credential_PHONE              Credential_Method = 2 // A code sent to a phone number, or a phone call.
 	Credential_PASSWORD           Credential_Method = 3
 	Credential_PASSKEY            Credential_Method = 4
-	Credential_PROVIDER           Credential_Method = 5 // An account of another service (OpenID Connect).
-	Credential_OTHER_DEVICE       Credential_Method = 6 // A device that is signed in has approved a link.
-	Credential_SECOND_PASSWORD    Credential_Method = 7 // It is asked for after all other ways except a passkey.
-	Credential_RECOVERY_MAIL      Credential_Method = 8 // A code to this address removes the second password. It signs nobody in.
+	Credential_PROVIDER           Credential_Method = 5 // An external account (OpenID Connect).
+	Credential_OTHER_DEVICE       Credential_Method = 6 // Approval from a device that is already signed in.
+	Credential_SECOND_PASSWORD    Credential_Method = 7 // The two-step verification password, required after every method except a passkey.
+	Credential_RECOVERY_MAIL      Credential_Method = 8 // An email address that can reset two-step verification, but cannot be used to sign in.
 )
 
 // Enum value maps for Credential_Method.
@@ -92,23 +92,23 @@ type SecurityEntry_What int32
 
 const (
 	SecurityEntry_WHAT_UNSPECIFIED    SecurityEntry_What = 0
-	SecurityEntry_SIGNED_IN           SecurityEntry_What = 1 // detail: the device.
-	SecurityEntry_SIGNED_OUT          SecurityEntry_What = 2 // detail: the device; empty: all others.
+	SecurityEntry_SIGNED_IN           SecurityEntry_What = 1 // `detail` is the device.
+	SecurityEntry_SIGNED_OUT          SecurityEntry_What = 2 // `detail` is the device, or empty if all other devices were signed out.
 	SecurityEntry_TOKEN_REUSED        SecurityEntry_What = 3 // A refresh token was used twice, so its device was signed out.
 	SecurityEntry_CREDENTIAL_ADDED    SecurityEntry_What = 4
 	SecurityEntry_CREDENTIAL_REMOVED  SecurityEntry_What = 5
-	SecurityEntry_RESET_ASKED         SecurityEntry_What = 6 // Of the second password, or of a phone number that was lost.
+	SecurityEntry_RESET_ASKED         SecurityEntry_What = 6 // A reset was requested for two-step verification or a lost phone number.
 	SecurityEntry_RESET_STOPPED       SecurityEntry_What = 7
-	SecurityEntry_USERNAME_CHANGED    SecurityEntry_What = 8  // detail: the earlier one.
-	SecurityEntry_APP_ACTED           SecurityEntry_What = 9  // A server key has called a method in their name in this hour. detail: the method.
-	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // detail: the reason.
+	SecurityEntry_USERNAME_CHANGED    SecurityEntry_What = 8  // `detail` is the previous username.
+	SecurityEntry_APP_ACTED           SecurityEntry_What = 9  // A server key called the method in `detail` on the user's behalf during this hour.
+	SecurityEntry_SUSPENDED           SecurityEntry_What = 10 // `detail` is the reason.
 	SecurityEntry_REINSTATED          SecurityEntry_What = 11
 	SecurityEntry_CREDENTIAL_REPLACED SecurityEntry_What = 12
-	SecurityEntry_RECLAIM_STARTED     SecurityEntry_What = 14 // It has to wait.
+	SecurityEntry_RECLAIM_STARTED     SecurityEntry_What = 14 // An account recovery entered its waiting period.
 	SecurityEntry_RECLAIM_STOPPED     SecurityEntry_What = 15
 	SecurityEntry_RECLAIMED           SecurityEntry_What = 16
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
-	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key has read the record of their questions to assistants in this hour.
+	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key read the log of the user's assistant questions during this hour.
 )
 
 // Enum value maps for SecurityEntry_What.
@@ -192,9 +192,9 @@ const (
 	SecurityEntry_AFTER_WRONG_TRIES  SecurityEntry_Risk = 3
 	SecurityEntry_AFTER_LONG_ABSENCE SecurityEntry_Risk = 4
 	SecurityEntry_MANY_AT_ONCE       SecurityEntry_Risk = 5
-	SecurityEntry_IMPOSSIBLE_TRAVEL  SecurityEntry_Risk = 6 // No plane would have got there since an earlier sign-in.
-	SecurityEntry_DATA_CENTRE        SecurityEntry_Risk = 7 // The address belongs to rented servers, a VPN or Tor.
-	SecurityEntry_NEW_SIM_CARD       SecurityEntry_Risk = 8 // The carrier says that the number has lately moved to another card.
+	SecurityEntry_IMPOSSIBLE_TRAVEL  SecurityEntry_Risk = 6 // The location is too far from an earlier sign-in to reach in the time between them.
+	SecurityEntry_DATA_CENTRE        SecurityEntry_Risk = 7 // The IP address belongs to a hosting provider, a VPN or Tor.
+	SecurityEntry_NEW_SIM_CARD       SecurityEntry_Risk = 8 // The carrier reports a recent SIM swap.
 )
 
 // Enum value maps for SecurityEntry_Risk.
@@ -250,19 +250,19 @@ func (SecurityEntry_Risk) EnumDescriptor() ([]byte, []int) {
 	return file_actors_user_security_proto_rawDescGZIP(), []int{2, 1}
 }
 
-// A Credential is something with which a person proves who they are.
+// A Credential is a way for a user to prove their identity.
 type Credential struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Method Credential_Method      `protobuf:"varint,1,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
-	// What identifies it: a keyed hash of the address, the number, the subject or the id of a passkey,
-	// or random text for a password.
+	// The lookup key: a keyed hash of the email address, phone number, OpenID subject or passkey ID. For a
+	// password, it is random text.
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Label         string `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`                     // What its owner recognizes it by: "a…@example.org", or the hint of a password.
+	Label         string `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`                     // The display text, such as "a…@example.org" or a password hint.
 	AddedAt       int64  `protobuf:"varint,4,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // Unix milliseconds.
-	Verifier      string `protobuf:"bytes,5,opt,name=verifier,proto3" json:"verifier,omitempty"`               // A password's hash, a passkey's public part, or the approving device.
-	Uses          uint32 `protobuf:"varint,6,opt,name=uses,proto3" json:"uses,omitempty"`                      // The counter of a passkey, if it has one.
-	Id            uint32 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`                          // Among those of the user.
-	AddedBy       string `protobuf:"bytes,8,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`  // The device that has added it, until the owner recognizes that one.
+	Verifier      string `protobuf:"bytes,5,opt,name=verifier,proto3" json:"verifier,omitempty"`               // A password hash, a passkey's public key, or the approving device.
+	Uses          uint32 `protobuf:"varint,6,opt,name=uses,proto3" json:"uses,omitempty"`                      // A passkey's signature counter, if it has one.
+	Id            uint32 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`                          // Unique among the user's credentials.
+	AddedBy       string `protobuf:"bytes,8,opt,name=added_by,json=addedBy,proto3" json:"added_by,omitempty"`  // The device that added the credential. Cleared when the owner confirms that device.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -353,25 +353,27 @@ func (x *Credential) GetAddedBy() string {
 	return ""
 }
 
-// OwnCredentials are all credentials of a user. A name leads to the user only while it is here.
+// OwnCredentials lists a user's credentials. A credential name resolves to the user only while it is in
+// this list.
 type OwnCredentials struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Credentials []*Credential          `protobuf:"bytes,1,rep,name=credentials,proto3" json:"credentials,omitempty"`
 	LastId      uint32                 `protobuf:"varint,2,opt,name=last_id,json=lastId,proto3" json:"last_id,omitempty"`
-	// Somebody has said that they do not know the second password. This is when the wait ends, in Unix
-	// milliseconds; 0: nobody waits.
+	// When the waiting period for resetting two-step verification ends, in Unix milliseconds, or 0 if no
+	// reset is pending.
 	ResetAt int64 `protobuf:"varint,3,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"`
-	// They have only proved the phone number. So they get the number, and not the account.
+	// Whether the reset's requester proved only the phone number. If so, they get the number but not the
+	// account.
 	NumberOnly bool `protobuf:"varint,4,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
-	SignedIn   bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // At least once.
-	// When they have removed their phone number without a code for it, in Unix milliseconds.
+	SignedIn   bool `protobuf:"varint,5,opt,name=signed_in,json=signedIn,proto3" json:"signed_in,omitempty"` // Whether the user has ever signed in.
+	// When the phone number was removed without a verification code, in Unix milliseconds.
 	NumberRemovedAt  int64  `protobuf:"varint,6,opt,name=number_removed_at,json=numberRemovedAt,proto3" json:"number_removed_at,omitempty"`
-	LockedAt         int64  `protobuf:"varint,7,opt,name=locked_at,json=lockedAt,proto3" json:"locked_at,omitempty"` // When a second password came where there was none, in Unix milliseconds like the others.
-	LockedBy         string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device.
+	LockedAt         int64  `protobuf:"varint,7,opt,name=locked_at,json=lockedAt,proto3" json:"locked_at,omitempty"` // When two-step verification was turned on. All times are in Unix milliseconds.
+	LockedBy         string `protobuf:"bytes,8,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`  // The device that turned on two-step verification.
 	ReclaimedAt      int64  `protobuf:"varint,9,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"`
 	ReclaimStoppedAt int64  `protobuf:"varint,10,opt,name=reclaim_stopped_at,json=reclaimStoppedAt,proto3" json:"reclaim_stopped_at,omitempty"`
-	GuardsFrom       int64  `protobuf:"varint,11,opt,name=guards_from,json=guardsFrom,proto3" json:"guards_from,omitempty"`   // When that second password begins to stop the anchor.
-	ReclaimedBy      string `protobuf:"bytes,12,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"` // The device.
+	GuardsFrom       int64  `protobuf:"varint,11,opt,name=guards_from,json=guardsFrom,proto3" json:"guards_from,omitempty"`   // When two-step verification starts to apply to reclaims by the anchor credential.
+	ReclaimedBy      string `protobuf:"bytes,12,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"` // The device that reclaimed the account.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -490,7 +492,7 @@ func (x *OwnCredentials) GetReclaimedBy() string {
 	return ""
 }
 
-// A SecurityEntry is a line in the log that people read to see whether somebody else uses their
+// A SecurityEntry is an entry in the security log, which lets users detect unauthorized access to their
 // account.
 type SecurityEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -498,10 +500,10 @@ type SecurityEntry struct {
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Detail        string                 `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
 	Method        Credential_Method      `protobuf:"varint,4,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
-	Network       string                 `protobuf:"bytes,5,opt,name=network,proto3" json:"network,omitempty"` // Of a sign-in, without the end of the address: "203.0.113.0/24".
+	Network       string                 `protobuf:"bytes,5,opt,name=network,proto3" json:"network,omitempty"` // The IP prefix of a sign-in, such as "203.0.113.0/24".
 	Risks         []SecurityEntry_Risk   `protobuf:"varint,6,rep,packed,name=risks,proto3,enum=kith.v1.SecurityEntry_Risk" json:"risks,omitempty"`
-	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"` // The name of the key that has done it, if one has.
-	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                            // Where the network is, if the server knows: "Leeds, GB".
+	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"` // The name of the server key that performed the action, if any.
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                            // The network's location, such as "Leeds, GB", if known.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,7 +618,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x05\x12\x10\n" +
 	"\fOTHER_DEVICE\x10\x06\x12\x13\n" +
 	"\x0fSECOND_PASSWORD\x10\a\x12\x11\n" +
-	"\rRECOVERY_MAIL\x10\b\"\xa5\x04\n" +
+	"\rRECOVERY_MAIL\x10\b\"\xb8\x04\n" +
 	"\x0eOwnCredentials\x125\n" +
 	"\vcredentials\x18\x01 \x03(\v2\x13.kith.v1.CredentialR\vcredentials\x12\x1d\n" +
 	"\alast_id\x18\x02 \x01(\rB\x04\xb0\xb5\x18\x01R\x06lastId\x12\x19\n" +
@@ -632,7 +634,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12'\n" +
-	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:]\x9a\xb5\x18Y\b\x90\x02\x1aDto let them sign in; addresses, numbers and passwords only as hashes*\bsecurity0\x01@\x01X\x01\"\xa0\a\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xa2\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -675,7 +677,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:_\x9a\xb5\x18[\b\x91\x02\x1a/to show them what has happened to their account*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_security_proto_rawDescOnce sync.Once

@@ -21,12 +21,12 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// An Installation is the app that signs in.
+// An Installation identifies the app installation that is signing in.
 type Installation struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
-	Tenant string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"` // Empty: the only one that has accounts, or whose sign_in.url has this host.
-	// 22 to 128 random characters, which the app chooses once and shows to nobody. The id of the device
-	// is computed from them. Challenges and refresh tokens work only together with them.
+	Tenant string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"` // Optional if only one tenant has built-in sign-in, or if the host matches its `sign_in.url`.
+	// 22 to 128 random characters that the app generates once and keeps private. The device ID is derived
+	// from this secret, and challenges and refresh tokens are bound to it.
 	Secret        string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
 	Model         string `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
 	Os            string `protobuf:"bytes,4,opt,name=os,proto3" json:"os,omitempty"`
@@ -103,11 +103,11 @@ func (x *Installation) GetApp() string {
 // A Proof is the answer to a challenge, or a password.
 type Proof struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
-	Challenge string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"` // Empty: the answer is a password.
-	// The code; the JSON of the PublicKeyCredential; the address to which the provider has returned;
-	// nothing for a link; or the password.
+	Challenge string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"` // Empty if the answer is a password.
+	// The verification code, the PublicKeyCredential as JSON, the provider's redirect URL, or the password.
+	// Empty for a QR code sign-in.
 	Answer        string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
-	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // With a password as the first proof: a username, a mail address or a phone number.
+	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // For a password sign-in, the username, email address or phone number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -167,8 +167,8 @@ type Tokens struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	AccessToken   string                 `protobuf:"bytes,2,opt,name=access_token,json=accessToken,proto3" json:"access_token,omitempty"`
-	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`         // Seconds for which the access token is valid.
-	RefreshToken  string                 `protobuf:"bytes,4,opt,name=refresh_token,json=refreshToken,proto3" json:"refresh_token,omitempty"` // Empty if it is in a cookie.
+	ExpiresIn     uint32                 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`         // The access token's lifetime, in seconds.
+	RefreshToken  string                 `protobuf:"bytes,4,opt,name=refresh_token,json=refreshToken,proto3" json:"refresh_token,omitempty"` // Empty if the refresh token was set as a cookie.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -281,9 +281,9 @@ type SignInMethodsResponse struct {
 	Sms            bool                   `protobuf:"varint,2,opt,name=sms,proto3" json:"sms,omitempty"`
 	Call           bool                   `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`
 	Passkeys       bool                   `protobuf:"varint,4,opt,name=passkeys,proto3" json:"passkeys,omitempty"`
-	PasswordSignUp bool                   `protobuf:"varint,5,opt,name=password_sign_up,json=passwordSignUp,proto3" json:"password_sign_up,omitempty"` // A username and a password are enough for a new account.
+	PasswordSignUp bool                   `protobuf:"varint,5,opt,name=password_sign_up,json=passwordSignUp,proto3" json:"password_sign_up,omitempty"` // True if users can sign up with only a username and password.
 	Providers      []*ProviderItem        `protobuf:"bytes,6,rep,name=providers,proto3" json:"providers,omitempty"`
-	Url            string                 `protobuf:"bytes,7,opt,name=url,proto3" json:"url,omitempty"`     // Of the web client. Passkeys and providers work there.
+	Url            string                 `protobuf:"bytes,7,opt,name=url,proto3" json:"url,omitempty"`     // The web client's URL, which is the origin for passkeys and provider redirects.
 	Codes          string                 `protobuf:"bytes,8,opt,name=codes,proto3" json:"codes,omitempty"` // On a development server: the path of the page that shows the codes.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -431,11 +431,12 @@ type SendCodeRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Installation *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
 	To           string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`             // An email address, or a phone number with a plus sign, as the user typed it.
-	Call         bool                   `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`        // Call the number instead. The code is the last six digits of the caller's.
-	Language     string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"` // en, ru or zh.
-	// From SecondFactor, for a code to the recovery address. Then strangers cannot have used its codes up.
+	Call         bool                   `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`        // Places a call instead of sending an SMS. The code is the last 6 digits of the caller ID.
+	Language     string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"` // The language of the message: "en" (the default), "ru" or "zh".
+	// The ticket from SecondFactor, when sending a code to the recovery email. It gives the request a
+	// separate attempt limit that strangers cannot exhaust.
 	Ticket string `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
-	// The ALTCHA payload for the previous reply's proof_of_work: the JSON {"challenge": …, "solution": …}
+	// The ALTCHA payload for the previous response's proof_of_work: the JSON {"challenge": …, "solution": …}
 	// in base64. It is valid once, for five minutes, with the same installation and recipient.
 	ProofOfWork   string `protobuf:"bytes,6,opt,name=proof_of_work,json=proofOfWork,proto3" json:"proof_of_work,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -517,11 +518,11 @@ func (x *SendCodeRequest) GetProofOfWork() string {
 type SendCodeResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Challenge string                 `protobuf:"bytes,1,opt,name=challenge,proto3" json:"challenge,omitempty"`
-	ExpiresIn uint32                 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // Seconds.
-	RetryIn   uint32                 `protobuf:"varint,3,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`       // Seconds until this device can have another code.
-	Caller    string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                         // How the calling number begins.
-	// Too many codes were asked for today. This one has 16 digits, and is never a call. It may have been sent
-	// up to six hours ago.
+	ExpiresIn uint32                 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"` // The challenge's lifetime, in seconds.
+	RetryIn   uint32                 `protobuf:"varint,3,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`       // Seconds until this device can request another code.
+	Caller    string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                         // For a call, the prefix of the calling number.
+	// True if the recipient's daily limit of short codes is reached, so the code has 16 digits. A long code
+	// is never delivered by call, and may have been sent up to 6 hours ago.
 	LongCode bool `protobuf:"varint,5,opt,name=long_code,json=longCode,proto3" json:"long_code,omitempty"`
 	// An ALTCHA v2 challenge as JSON. If it is set, no code was sent and the other fields are empty.
 	// Solve it, and repeat the request with proof_of_work.
@@ -711,7 +712,7 @@ type UseProviderRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Installation  *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
 	Provider      string                 `protobuf:"bytes,2,opt,name=provider,proto3" json:"provider,omitempty"`
-	ReturnTo      string                 `protobuf:"bytes,3,opt,name=return_to,json=returnTo,proto3" json:"return_to,omitempty"` // One of the provider's return_urls. Default: the web client.
+	ReturnTo      string                 `protobuf:"bytes,3,opt,name=return_to,json=returnTo,proto3" json:"return_to,omitempty"` // One of the provider's `return_urls`. Defaults to the web client.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -911,23 +912,26 @@ type FinishSignInRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Installation *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
 	Proof        *Proof                 `protobuf:"bytes,2,opt,name=proof,proto3" json:"proof,omitempty"`
-	// From SecondFactor. The proof is then the second password, a passkey, or a code that was sent to the
-	// recovery address.
+	// The ticket from SecondFactor. When it is set, `proof` must be the second password, a passkey, or a
+	// code sent to the recovery email.
 	Ticket string `protobuf:"bytes,3,opt,name=ticket,proto3" json:"ticket,omitempty"`
-	// Create an account: with a username and a password, or for a number whose account is dormant.
+	// Creates a new account. Required to sign up with a username and password, or with a phone number that
+	// belongs to a dormant account.
 	SignUp    bool   `protobuf:"varint,4,opt,name=sign_up,json=signUp,proto3" json:"sign_up,omitempty"`
-	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For pages: put the refresh token into a cookie that scripts cannot read.
+	Cookie    bool   `protobuf:"varint,5,opt,name=cookie,proto3" json:"cookie,omitempty"` // For browsers: returns the refresh token in an HttpOnly cookie.
 	RequestId string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
-	// has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
-	// that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
-	// wait, the rest waits with it: see reclaim in Credentials.List.
+	// Recovers a compromised account. The proof must be for the recovery credential (see Credentials), which
+	// is restored if it was recently removed. Recovery signs out all other devices, removes all other
+	// sign-in methods, and cancels scheduled messages and any pending account deletion.
+	//
+	// A second password older than `account_reclaim_window` is still required, and is kept. If this device
+	// is not yet trusted, recovery completes after a delay; see `reclaim` in Credentials.List.
 	Reclaim      bool `protobuf:"varint,7,opt,name=reclaim,proto3" json:"reclaim,omitempty"`
-	IgnoreFormer bool `protobuf:"varint,8,opt,name=ignore_former,json=ignoreFormer,proto3" json:"ignore_former,omitempty"` // Leave the accounts alone that the name has left.
-	// With reclaim, for an app that is signed in: its user. A proof that does not lead to them is then refused.
+	IgnoreFormer bool `protobuf:"varint,8,opt,name=ignore_former,json=ignoreFormer,proto3" json:"ignore_former,omitempty"` // Ignores the accounts from which this credential was recently removed.
+	// With `reclaim` in a signed-in app, the current user. A proof for any other account is rejected.
 	UserId string `protobuf:"bytes,9,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// With reclaim: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
-	// that got the name first.
+	// With `reclaim`, selects one of FormerOffer.accounts by its `added_at`. If neither this nor `user_id`
+	// is set, the account that added the credential first is recovered.
 	AddedAt       int64 `protobuf:"varint,10,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1042,9 +1046,10 @@ type FinishSignInResponse struct {
 	//	*FinishSignInResponse_Link
 	//	*FinishSignInResponse_Former
 	Next    isFinishSignInResponse_Next `protobuf_oneof:"next"`
-	Created bool                        `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"` // The account is new.
-	// The number belongs to an account that nobody has used for a month, so it may have a new owner. It
-	// does not open that account alone. Use another way, or repeat the call with sign_up.
+	Created bool                        `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"` // True if this call created the account.
+	// True if the phone number's account has been unused for `number_trusted_for`. The number may have been
+	// reassigned, so it is not enough to sign in. Use another method, or repeat the call with `sign_up` to
+	// create a new account.
 	Dormant       bool `protobuf:"varint,5,opt,name=dormant,proto3" json:"dormant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1150,11 +1155,12 @@ type FinishSignInResponse_SecondFactor struct {
 }
 
 type FinishSignInResponse_Link struct {
-	Link string `protobuf:"bytes,3,opt,name=link,proto3,oneof"` // Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds.
+	Link string `protobuf:"bytes,3,opt,name=link,proto3,oneof"` // The sign-in is not approved yet. Display this link as a QR code; it is valid for 30 seconds.
 }
 
 type FinishSignInResponse_Former struct {
-	// What was proved is the anchor of an account that it has left. Repeat the call with reclaim or ignore_former.
+	// The credential was recently removed from an account, and can still recover it. Repeat the call with
+	// `reclaim` or `ignore_former`.
 	Former *FormerOffer `protobuf:"bytes,6,opt,name=former,proto3,oneof"`
 }
 
@@ -1167,9 +1173,11 @@ func (*FinishSignInResponse_Link) isFinishSignInResponse_Next() {}
 func (*FinishSignInResponse_Former) isFinishSignInResponse_Next() {}
 
 type FormerOffer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Accounts      []*FormerOffer_Account `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`                              // Those that it can take back, by added_at. Later ones may be a thief's.
-	OtherAccount  bool                   `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"` // It has one now. ignore_former opens that instead of a new one, and reclaim takes it from there.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Accounts []*FormerOffer_Account `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"` // The recoverable accounts, sorted by `added_at`. Later ones may be an attacker's.
+	// True if another account now has the credential. `ignore_former` signs in to that account, and
+	// `reclaim` removes the credential from it.
+	OtherAccount  bool `protobuf:"varint,2,opt,name=other_account,json=otherAccount,proto3" json:"other_account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1222,10 +1230,10 @@ type SecondFactor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ticket        string                 `protobuf:"bytes,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	Hint          string                 `protobuf:"bytes,2,opt,name=hint,proto3" json:"hint,omitempty"`
-	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`               // The label of the recovery address, if there is one.
-	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                // The account has one.
+	Recovery      string                 `protobuf:"bytes,3,opt,name=recovery,proto3" json:"recovery,omitempty"`               // The masked recovery email, if there is one.
+	Passkey       bool                   `protobuf:"varint,4,opt,name=passkey,proto3" json:"passkey,omitempty"`                // True if the account has a passkey, which can be used instead.
 	ResetAt       int64                  `protobuf:"varint,5,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // As in ResetSignInResponse.
-	Reclaim       bool                   `protobuf:"varint,6,opt,name=reclaim,proto3" json:"reclaim,omitempty"`                // The second password is new, and may be a thief's. The same call with reclaim removes it.
+	Reclaim       bool                   `protobuf:"varint,6,opt,name=reclaim,proto3" json:"reclaim,omitempty"`                // True if the second password is so new that repeating the call with `reclaim` removes it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1356,9 +1364,9 @@ func (x *ResetSignInRequest) GetTicket() string {
 
 type ResetSignInResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	ResetAt int64                  `protobuf:"varint,1,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // When the second password is removed, in Unix milliseconds.
-	// The account stays closed, because a number alone proves too little. Instead, the number is free
-	// for a new account from then on.
+	ResetAt int64                  `protobuf:"varint,1,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // When the reset takes effect, in Unix milliseconds.
+	// True if the caller proved only a phone number, which is not enough to unlock the account. At
+	// `reset_at`, the number is instead released for use in a new account.
 	NumberOnly    bool `protobuf:"varint,2,opt,name=number_only,json=numberOnly,proto3" json:"number_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1413,7 +1421,7 @@ type RefreshRequest struct {
 	Installation  *Installation          `protobuf:"bytes,1,opt,name=installation,proto3" json:"installation,omitempty"`
 	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	RefreshToken  string                 `protobuf:"bytes,3,opt,name=refresh_token,json=refreshToken,proto3" json:"refresh_token,omitempty"`
-	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Without refresh_token: whose cookie has it.
+	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // If `refresh_token` is empty, selects which user's cookie to use.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1522,7 +1530,7 @@ func (x *RefreshResponse) GetTokens() *Tokens {
 
 type FormerOffer_Account struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	AddedAt       int64                  `protobuf:"varint,1,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the name first came there, in Unix milliseconds.
+	AddedAt       int64                  `protobuf:"varint,1,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"` // When the credential was first added to the account, in Unix milliseconds.
 	LeftAt        int64                  `protobuf:"varint,2,opt,name=left_at,json=leftAt,proto3" json:"left_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -23,8 +23,8 @@ const (
 
 type GetTermsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // "ru" or "zh-CN". If there is no such text, the reply has another one.
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`  // 0: the current one.
+	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // A language tag, such as "ru" or "zh-CN". Falls back to another language if unavailable.
+	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`  // Zero means the current version.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -75,17 +75,18 @@ func (x *GetTermsRequest) GetVersion() uint32 {
 
 type GetTermsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
-	Version  uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`   // 0: this server has no terms.
-	From     int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`         // Since when it applies, or from when on it will. Unix milliseconds.
-	Required bool                   `protobuf:"varint,3,opt,name=required,proto3" json:"required,omitempty"` // The caller has to accept the current version before they can go on.
+	Version  uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`   // Zero if this server has no terms.
+	From     int64                  `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`         // This version's effective date, in Unix milliseconds. It may be in the future.
+	Required bool                   `protobuf:"varint,3,opt,name=required,proto3" json:"required,omitempty"` // True if the caller must accept the current version to continue.
 	Language string                 `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
 	// Markdown with headings (#), lists (-), bold text (**) and links. Paragraphs are separated by
 	// empty lines.
 	Text     string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
-	Accepted uint32 `protobuf:"varint,6,opt,name=accepted,proto3" json:"accepted,omitempty"` // The latest version that the caller has accepted; 0: none.
-	// The paragraphs that are not as in the accepted version, in order. Empty if there is none.
+	Accepted uint32 `protobuf:"varint,6,opt,name=accepted,proto3" json:"accepted,omitempty"` // The latest version that the caller has accepted, or zero.
+	// The paragraphs that differ from the accepted version, in order. Empty if the caller has not accepted
+	// any version.
 	Changes       []*TermsChange `protobuf:"bytes,7,rep,name=changes,proto3" json:"changes,omitempty"`
-	Next          uint32         `protobuf:"varint,8,opt,name=next,proto3" json:"next,omitempty"` // The version that will replace the current one, if it is known already.
+	Next          uint32         `protobuf:"varint,8,opt,name=next,proto3" json:"next,omitempty"` // The upcoming version, or zero if none is scheduled.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -178,8 +179,8 @@ func (x *GetTermsResponse) GetNext() uint32 {
 
 type TermsChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Before        string                 `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"` // Empty: the paragraph is new.
-	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`   // Empty: the paragraph was removed.
+	Before        string                 `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"` // Empty if the paragraph was added.
+	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`   // Empty if the paragraph was removed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,7 +232,7 @@ func (x *TermsChange) GetAfter() string {
 type AcceptTermsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // The version that the person has read. Another than the current one is refused.
+	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // The version that the user was shown. It must be the current version.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -316,7 +317,8 @@ func (*AcceptTermsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_terms_terms_proto_rawDescGZIP(), []int{4}
 }
 
-// TermsAccepted tells the user's other devices that they need not ask any more.
+// TermsAccepted is sent to a user's devices when the user accepts the terms, so that they can dismiss the
+// prompt.
 type TermsAccepted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`

@@ -25,7 +25,7 @@ type SetAutoDeleteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // Seconds between sending and deletion; 0: messages are not deleted.
+	Seconds        uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // The time from sending to deletion. Zero turns off auto-delete.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -81,7 +81,8 @@ func (x *SetAutoDeleteRequest) GetSeconds() uint32 {
 	return 0
 }
 
-// Seq of the change; 0: the setting was already the same.
+// SetAutoDeleteResponse contains the seq of the AutoDeleteChanged event, or 0 if the setting was
+// unchanged.
 type SetAutoDeleteResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -292,7 +293,7 @@ type ScheduleRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`
-	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // When to send the message, in Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -411,12 +412,13 @@ type ChangeScheduledRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id             uint64                 `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
-	Content        *Content               `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
-	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`   // Unix milliseconds; 0: the time does not change.
-	Now            bool                   `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"` // Send the message immediately and ignore `at`.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ID that Schedule returned.
+	Id            uint64   `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
+	Content       *Content `protobuf:"bytes,4,opt,name=content,proto3" json:"content,omitempty"`
+	At            int64    `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`   // The new send time in Unix milliseconds. Zero keeps the current time.
+	Now           bool     `protobuf:"varint,6,opt,name=now,proto3" json:"now,omitempty"` // Send the message immediately and ignore `at`.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeScheduledRequest) Reset() {
@@ -531,9 +533,10 @@ type CancelScheduledRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id             uint64                 `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ID that Schedule returned.
+	Id            uint64 `protobuf:"varint,3,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CancelScheduledRequest) Reset() {
@@ -626,7 +629,7 @@ func (*CancelScheduledResponse) Descriptor() ([]byte, []int) {
 type ScheduledRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	After          uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // Return messages with a larger id; 0: from the beginning.
+	After          uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // Return messages with a greater ID. Omit it for the first page.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -675,12 +678,11 @@ func (x *ScheduledRequest) GetAfter() uint64 {
 	return 0
 }
 
-// ScheduledResponse contains messages in the order in which they were scheduled. A page may
-// end early so that the response does not become too large.
+// ScheduledResponse lists messages in creation order. A page may be cut short to limit its size.
 type ScheduledResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      []*ScheduledItem       `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
-	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"` // There are more messages: set `after` to the id of the last one.
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"` // Whether there are more messages. To fetch them, set `after` to the last ID.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -734,10 +736,11 @@ type ScheduledItem struct {
 	Id      uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Content *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	Reply   *Reply                 `protobuf:"bytes,3,opt,name=reply,proto3" json:"reply,omitempty"`
-	At      int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	// The caller has taken their account back since, so it is not sent unless they change it.
+	At      int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // When to send the message, in Unix milliseconds.
+	// Whether the message predates an account recovery. It is not sent unless the caller confirms it with
+	// ChangeScheduled.
 	Stopped bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
-	// It could not be sent at its time. It is deleted a week after that, unless they give it a new time.
+	// Whether sending failed. The message is deleted 7 days later unless it is rescheduled.
 	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1239,10 +1242,10 @@ func (*SpendScheduleQuotaResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{24}
 }
 
-// AutoDeleteChanged is sent when the time after which new messages are deleted has changed.
+// AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes.
 type AutoDeleteChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // 0: messages are not deleted.
+	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // Zero means that auto-delete is off.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1284,8 +1287,8 @@ func (x *AutoDeleteChanged) GetSeconds() uint32 {
 	return 0
 }
 
-// ScheduledChanged is sent to the author's devices when their scheduled messages have changed.
-// They get them again with Scheduled.
+// ScheduledChanged is sent to a user's devices when their scheduled messages change. Call Scheduled for
+// the new list.
 type ScheduledChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1322,13 +1325,12 @@ func (*ScheduledChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{26}
 }
 
-// A RetentionPeriod contains the time for which messages are kept. It applies from the seq in its key
-// up to the seq of the next row.
+// A RetentionPeriod is the TTL of the messages from the seq in its key up to the seq of the next row.
 type RetentionPeriod struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // 0: without a limit.
+	Seconds       uint32                 `protobuf:"varint,1,opt,name=seconds,proto3" json:"seconds,omitempty"` // Zero means no expiry.
 	Expired       uint64                 `protobuf:"varint,2,opt,name=expired,proto3" json:"expired,omitempty"` // The messages up to this seq have been deleted.
-	Timed         bool                   `protobuf:"varint,3,opt,name=timed,proto3" json:"timed,omitempty"`     // A timer is set.
+	Timed         bool                   `protobuf:"varint,3,opt,name=timed,proto3" json:"timed,omitempty"`     // Whether an expiry timer is pending.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1389,10 +1391,10 @@ type ScheduledMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
 	Reply         *Reply                 `protobuf:"bytes,2,opt,name=reply,proto3" json:"reply,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, like the other.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds, as is changed_at.
 	ChangedAt     int64                  `protobuf:"varint,4,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
-	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device.
-	Leaving       bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // It is being sent, so it is not listed and cannot be changed.
+	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device that made the last change.
+	Leaving       bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // Set during sending, when the message is neither listed nor editable.
 	Refused       bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1477,11 +1479,11 @@ func (x *ScheduledMessage) GetRefused() bool {
 	return false
 }
 
-// ScheduledHead is the id of the last scheduled message.
+// ScheduledHead stores the most recently allocated scheduled message ID.
 type ScheduledHead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Sent          bool                   `protobuf:"varint,2,opt,name=sent,proto3" json:"sent,omitempty"` // The message that is settled next was not refused.
+	Sent          bool                   `protobuf:"varint,2,opt,name=sent,proto3" json:"sent,omitempty"` // Whether the send that precedes the next FinishScheduled succeeded.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1530,7 +1532,7 @@ func (x *ScheduledHead) GetSent() bool {
 	return false
 }
 
-// A ScheduledOrder puts the messages of an author in the order of their times, without their contents.
+// ScheduledOrder indexes each author's scheduled messages by send time.
 type ScheduledOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1567,7 +1569,8 @@ func (*ScheduledOrder) Descriptor() ([]byte, []int) {
 	return file_actors_feature_timers_timers_proto_rawDescGZIP(), []int{30}
 }
 
-// A ScheduleQuota is a day for which the user has scheduled messages, in all conversations.
+// A ScheduleQuota is the total size of the messages that the user has scheduled for one day, across all
+// conversations.
 type ScheduleQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kib           uint64                 `protobuf:"varint,1,opt,name=kib,proto3" json:"kib,omitempty"`
@@ -1695,11 +1698,11 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x1aSpendScheduleQuotaResponse\":\n" +
 	"\x11AutoDeleteChanged\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds:\v\x92\xb5\x18\a\b\x90\x01\x10\x02\x18\x01\"\x1f\n" +
-	"\x10ScheduledChanged:\v\x92\xb5\x18\a\b\x91\x01\x10\x03\x18\x01\"\xac\x01\n" +
+	"\x10ScheduledChanged:\v\x92\xb5\x18\a\b\x91\x01\x10\x03\x18\x01\"\xa5\x01\n" +
 	"\x0fRetentionPeriod\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
-	"\x05timed\x18\x03 \x01(\bR\x05timed:O\x9a\xb5\x18K\bp\x1a*to delete messages when their time is over*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xc6\x02\n" +
+	"\x05timed\x18\x03 \x01(\bR\x05timed:H\x9a\xb5\x18D\bp\x1a#to delete messages when they expire*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xdb\x02\n" +
 	"\x10ScheduledMessage\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x02 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
@@ -1709,14 +1712,14 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\n" +
 	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy\x12\x1e\n" +
 	"\aleaving\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\aleaving\x12\x18\n" +
-	"\arefused\x18\a \x01(\bR\arefused:R\x9a\xb5\x18N\bq\x1a\x16to send it at its time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
+	"\arefused\x18\a \x01(\bR\arefused:g\x9a\xb5\x18c\bq\x1a+to send your messages at the scheduled time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
 	"\rScheduledHead\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"X\n" +
-	"\x0eScheduledOrder:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x9b\x01\n" +
+	"\x0eScheduledOrder:F\x9a\xb5\x18B\bs\x1a#to send scheduled messages in order0\x01@\x01J\x03\x02\x06\x06R\x06memberR\x02atR\x02idX\x01\"\x9d\x01\n" +
 	"\rScheduleQuota\x12\x10\n" +
 	"\x03kib\x18\x01 \x01(\x04R\x03kib\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:_\x9a\xb5\x18[\bt\x1a0to limit how much the user schedules for one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xa7\t\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:a\x9a\xb5\x18]\bt\x1a2to limit the messages you schedule for any one day0\x01@\x01J\x01\x06R\x03dayX\x01b\x0erequest_windowr\aends_at2\xa7\t\n" +
 	"\x06Timers\x12k\n" +
 	"\rSetAutoDelete\x12\x1d.kith.v1.SetAutoDeleteRequest\x1a\x1e.kith.v1.SetAutoDeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\n" +

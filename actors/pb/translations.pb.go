@@ -23,7 +23,7 @@ const (
 
 type TranslationCapabilitiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // Of the texts in the reply: "en", "ru" or "zh". Default: "en".
+	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // The language of the response: "en" (the default), "ru" or "zh".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -67,9 +67,9 @@ func (x *TranslationCapabilitiesRequest) GetLanguage() string {
 
 type TranslationCapabilitiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Translator    *Processor             `protobuf:"bytes,1,opt,name=translator,proto3" json:"translator,omitempty"`   // Absent: this server does not translate.
-	Transcriber   *Processor             `protobuf:"bytes,2,opt,name=transcriber,proto3" json:"transcriber,omitempty"` // Absent: it does not transcribe.
-	Languages     []string               `protobuf:"bytes,3,rep,name=languages,proto3" json:"languages,omitempty"`     // Into which it translates, such as "es". Empty while the translator cannot say.
+	Translator    *Processor             `protobuf:"bytes,1,opt,name=translator,proto3" json:"translator,omitempty"`   // Absent if translation is not configured.
+	Transcriber   *Processor             `protobuf:"bytes,2,opt,name=transcriber,proto3" json:"transcriber,omitempty"` // Absent if transcription is not configured.
+	Languages     []string               `protobuf:"bytes,3,rep,name=languages,proto3" json:"languages,omitempty"`     // The target languages, such as "es". Empty while the provider is unavailable.
 	Path          string                 `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`               // As in ListProcessorsResponse.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -137,7 +137,7 @@ type TranslateRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
-	Language       string                 `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"` // One of those in the offer.
+	Language       string                 `protobuf:"bytes,3,opt,name=language,proto3" json:"language,omitempty"` // The target language, from the list that Capabilities returns.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -195,8 +195,8 @@ func (x *TranslateRequest) GetLanguage() string {
 
 type TranslateResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"` // Empty: there is nothing to translate, or it is in this language already.
-	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // The language of the original, if the translator says it.
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"` // Empty if there is no text, or it is already in the target language.
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // The source language, if the provider reports it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -299,7 +299,7 @@ func (x *TranscribeRequest) GetSeq() uint64 {
 
 type TranscribeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"` // Empty: no speech was heard.
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"` // Empty if no speech was detected.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,8 +396,8 @@ func (x *OriginalRequest) GetSeq() uint64 {
 type OriginalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Voice         string                 `protobuf:"bytes,2,opt,name=voice,proto3" json:"voice,omitempty"`                              // The ref of its sound.
-	DurationMs    uint32                 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // As its sender says.
+	Voice         string                 `protobuf:"bytes,2,opt,name=voice,proto3" json:"voice,omitempty"`                              // The ref of a voice message's audio file.
+	DurationMs    uint32                 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // As reported by the sender.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -455,7 +455,7 @@ func (x *OriginalResponse) GetDurationMs() uint32 {
 
 type TranslationAllowedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Voice         bool                   `protobuf:"varint,1,opt,name=voice,proto3" json:"voice,omitempty"` // To transcribe, and not to translate.
+	Voice         bool                   `protobuf:"varint,1,opt,name=voice,proto3" json:"voice,omitempty"` // Check the consent for transcription instead of translation.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -542,10 +542,11 @@ func (x *TranslationAllowedResponse) GetStrict() bool {
 }
 
 type SpendTranslationRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Voice         bool                   `protobuf:"varint,1,opt,name=voice,proto3" json:"voice,omitempty"`
-	Amount        uint32                 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"` // Characters, or seconds of voice.
-	Back          bool                   `protobuf:"varint,3,opt,name=back,proto3" json:"back,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Voice  bool                   `protobuf:"varint,1,opt,name=voice,proto3" json:"voice,omitempty"`
+	Amount uint32                 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"` // Characters of text, or seconds of audio.
+	// Refund the amount instead of charging it.
+	Back          bool `protobuf:"varint,3,opt,name=back,proto3" json:"back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -639,7 +640,7 @@ func (*SpendTranslationResponse) Descriptor() ([]byte, []int) {
 
 type ListProcessorsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // Of the texts in the reply: "en", "ru" or "zh". Default: "en".
+	Language      string                 `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"` // The language of the response: "en" (the default), "ru" or "zh".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -684,7 +685,7 @@ func (x *ListProcessorsRequest) GetLanguage() string {
 type ListProcessorsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processors    []*Processor           `protobuf:"bytes,1,rep,name=processors,proto3" json:"processors,omitempty"`
-	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // Of a page on this server on which anybody can read the same.
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // The URL path of a public page with the same list.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -733,16 +734,17 @@ func (x *ListProcessorsResponse) GetPath() string {
 	return ""
 }
 
-// A Processor is somebody who gets data, for one purpose.
+// A Processor is a third party that receives data for one purpose.
 type Processor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`           // "translator", "push_fcm", "sign_in_google". It does not depend on the language.
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // Who it is.
-	Title         string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`     // What they do, in a word or two.
-	Purpose       string                 `protobuf:"bytes,4,opt,name=purpose,proto3" json:"purpose,omitempty"` // Why and when they get data, in a sentence.
-	Fields        []*Processor_Field     `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
-	Privacy       string                 `protobuf:"bytes,6,opt,name=privacy,proto3" json:"privacy,omitempty"` // The address of their privacy policy; empty: the operator has named none.
-	Local         bool                   `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`    // It runs on the same machine as this server.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`           // A language-independent identifier, such as "translator", "push_fcm" or "sign_in_google".
+	Name    string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // The provider's name.
+	Title   string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`     // A short label for the service it provides.
+	Purpose string                 `protobuf:"bytes,4,opt,name=purpose,proto3" json:"purpose,omitempty"` // A sentence that explains why and when it receives data.
+	// The data that the processor receives.
+	Fields        []*Processor_Field `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
+	Privacy       string             `protobuf:"bytes,6,opt,name=privacy,proto3" json:"privacy,omitempty"` // The URL of its privacy policy, if the operator configured one.
+	Local         bool               `protobuf:"varint,7,opt,name=local,proto3" json:"local,omitempty"`    // Whether it runs on the same machine as this server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -826,8 +828,8 @@ func (x *Processor) GetLocal() bool {
 	return false
 }
 
-// TranslationQuota has the time until which what a person has used counts, in Unix milliseconds. Its key is 0 for
-// translations and 1 for transcripts.
+// TranslationQuota stores the state of a user's daily quota (see user.DailyQuota). The key is 0 for
+// translation and 1 for transcription.
 type TranslationQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         int64                  `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"`
@@ -874,8 +876,8 @@ func (x *TranslationQuota) GetUntil() int64 {
 
 type Processor_Field struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`   // It does not depend on the language: "text".
-	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"` // For people.
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`   // A language-independent identifier, such as "text".
+	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"` // A human-readable description.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -984,9 +986,9 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x05local\x18\a \x01(\bR\x05local\x1a1\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05about\x18\x02 \x01(\tR\x05about\"\x88\x01\n" +
+	"\x05about\x18\x02 \x01(\tR\x05about\"\x83\x01\n" +
 	"\x10TranslationQuota\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:^\x9a\xb5\x18Z\b\x80\x04\x1a?to limit how much they have translated and transcribed in a day0\x01@\x01J\x01\aR\x04kindX\x01r\x05until2\xbd\x04\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:Y\x9a\xb5\x18U\b\x80\x04\x1a:to enforce your daily translation and transcription limits0\x01@\x01J\x01\aR\x04kindX\x01r\x05until2\xbd\x04\n" +
 	"\fTranslations\x12n\n" +
 	"\fCapabilities\x12'.kith.v1.TranslationCapabilitiesRequest\x1a(.kith.v1.TranslationCapabilitiesResponse\"\v\x8a\xb5\x18\x04@\x01`\x01\x90\x02\x01\x12L\n" +
 	"\tTranslate\x12\x19.kith.v1.TranslateRequest\x1a\x1a.kith.v1.TranslateResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12O\n" +

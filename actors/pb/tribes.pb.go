@@ -26,11 +26,11 @@ type TribeRecord_What int32
 const (
 	TribeRecord_WHAT_UNSPECIFIED TribeRecord_What = 0
 	TribeRecord_FOUNDED          TribeRecord_What = 1
-	TribeRecord_JOINED           TribeRecord_What = 2 // The tribe was open.
+	TribeRecord_JOINED           TribeRecord_What = 2 // The user joined an open tribe.
 	TribeRecord_ADDED            TribeRecord_What = 3
-	TribeRecord_INVITED          TribeRecord_What = 4 // They have accepted an invitation.
-	TribeRecord_LINKED           TribeRecord_What = 5 // They have used a link.
-	TribeRecord_APPROVED         TribeRecord_What = 6 // They have asked to join.
+	TribeRecord_INVITED          TribeRecord_What = 4 // The user accepted an invitation.
+	TribeRecord_LINKED           TribeRecord_What = 5 // The user joined with an invite link.
+	TribeRecord_APPROVED         TribeRecord_What = 6 // The user's join request was approved.
 	TribeRecord_LEFT             TribeRecord_What = 7
 	TribeRecord_REMOVED          TribeRecord_What = 8
 )
@@ -94,10 +94,10 @@ const (
 	ReportCase_KIND_UNSPECIFIED ReportCase_Kind = 0
 	ReportCase_POST             ReportCase_Kind = 1
 	ReportCase_COMMENT          ReportCase_Kind = 2
-	ReportCase_MESSAGE          ReportCase_Kind = 3 // In a group of the tribe.
+	ReportCase_MESSAGE          ReportCase_Kind = 3 // A message in one of the tribe's groups.
 	ReportCase_PERSON           ReportCase_Kind = 4
 	ReportCase_ALBUM_ITEM       ReportCase_Kind = 5
-	ReportCase_TRIBE            ReportCase_Kind = 6 // Its owner is accused.
+	ReportCase_TRIBE            ReportCase_Kind = 6 // The tribe itself. `accused` is its owner.
 	ReportCase_PAGE             ReportCase_Kind = 7
 )
 
@@ -164,7 +164,7 @@ const (
 	CaseReport_CHILD_SAFETY       CaseReport_Reason = 6
 	CaseReport_ILLEGAL            CaseReport_Reason = 7
 	CaseReport_PRIVACY            CaseReport_Reason = 8
-	CaseReport_RULES              CaseReport_Reason = 9 // Against the rules of the tribe.
+	CaseReport_RULES              CaseReport_Reason = 9 // A violation of the tribe's rules.
 	CaseReport_OTHER              CaseReport_Reason = 10
 )
 
@@ -225,7 +225,7 @@ func (CaseReport_Reason) EnumDescriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{99, 0}
 }
 
-// CreateTribeRequest must have a request_id: the id of the tribe is computed from it.
+// CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived.
 type CreateTribeRequest struct {
 	state       protoimpl.MessageState  `protogen:"open.v1"`
 	RequestId   string                  `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -233,13 +233,14 @@ type CreateTribeRequest struct {
 	Visibility  Conversation_Visibility `protobuf:"varint,3,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // The default is HIDDEN.
 	Description string                  `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                                     // Up to 1,000 characters.
 	Rules       string                  `protobuf:"bytes,5,opt,name=rules,proto3" json:"rules,omitempty"`                                                 // Up to 4,000 characters.
-	Tags        []string                `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`                                                   // Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case.
-	Cover       string                  `protobuf:"bytes,7,opt,name=cover,proto3" json:"cover,omitempty"`                                                 // Ref of an image that the caller has uploaded.
-	Home        string                  `protobuf:"bytes,8,opt,name=home,proto3" json:"home,omitempty"`                                                   // An H3 cell of resolution 6, in hexadecimal digits.
-	Question    string                  `protobuf:"bytes,9,opt,name=question,proto3" json:"question,omitempty"`                                           // For those who ask to join. Up to 300 characters.
-	// A hidden tribe is always INVITED. The default of a public one is OPEN, and a listed one takes requests.
+	Tags        []string                `protobuf:"bytes,6,rep,name=tags,proto3" json:"tags,omitempty"`                                                   // Up to 10 tags, each up to 30 letters, digits, hyphens or spaces. Stored in lowercase.
+	Cover       string                  `protobuf:"bytes,7,opt,name=cover,proto3" json:"cover,omitempty"`                                                 // The ref of an image that the caller has uploaded.
+	Home        string                  `protobuf:"bytes,8,opt,name=home,proto3" json:"home,omitempty"`                                                   // The tribe's home area, as a hexadecimal H3 cell of resolution 6.
+	Question    string                  `protobuf:"bytes,9,opt,name=question,proto3" json:"question,omitempty"`                                           // A question shown to users who request to join. Up to 300 characters.
+	// Must be INVITED for a hidden tribe. Defaults to OPEN for a public tribe, and BY_REQUEST for a listed
+	// tribe.
 	JoinRule      JoinRule     `protobuf:"varint,10,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	Permissions   *Permissions `protobuf:"bytes,11,opt,name=permissions,proto3" json:"permissions,omitempty"` // `send` says who may post.
+	Permissions   *Permissions `protobuf:"bytes,11,opt,name=permissions,proto3" json:"permissions,omitempty"` // `send` controls who can post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,7 +399,7 @@ func (x *CreateTribeResponse) GetConversationId() uint64 {
 type GetTribeRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // As in Groups.Get.
+	Link           string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"` // An invite link token, which lets a non-member preview a hidden tribe.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -454,23 +455,23 @@ type GetTribeResponse struct {
 	Description    string                  `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	Rules          string                  `protobuf:"bytes,4,opt,name=rules,proto3" json:"rules,omitempty"`
 	Tags           []string                `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`
-	Cover          *Image                  `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"` // Fetch it with the conversation_id of the tribe, and without a seq.
+	Cover          *Image                  `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"` // To download it, pass the tribe's `conversation_id` and no `seq`.
 	Home           string                  `protobuf:"bytes,7,opt,name=home,proto3" json:"home,omitempty"`
 	Question       string                  `protobuf:"bytes,8,opt,name=question,proto3" json:"question,omitempty"`
 	Visibility     Conversation_Visibility `protobuf:"varint,9,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"`
 	JoinRule       JoinRule                `protobuf:"varint,10,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	Members        uint32                  `protobuf:"varint,11,opt,name=members,proto3" json:"members,omitempty"`
 	CreatedAt      int64                   `protobuf:"varint,12,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
-	EndsAt         int64                   `protobuf:"varint,13,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // It was dissolved, and ends for good at this time, in Unix milliseconds; 0: it was not.
-	Banned         bool                    `protobuf:"varint,14,opt,name=banned,proto3" json:"banned,omitempty"`                        // The caller cannot join.
-	OnWeb          bool                    `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`             // It has a page that anybody can read without an account, at /t/<conversation_id>.
-	// The rest is only for members.
-	Role          Role         `protobuf:"varint,15,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: the caller is not a member.
-	Rights        []Right_Kind `protobuf:"varint,16,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // What the caller may do now.
+	EndsAt         int64                   `protobuf:"varint,13,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`          // When the tribe will be deleted, in Unix milliseconds. Zero unless it was dissolved.
+	Banned         bool                    `protobuf:"varint,14,opt,name=banned,proto3" json:"banned,omitempty"`                        // Whether the caller is banned.
+	OnWeb          bool                    `protobuf:"varint,20,opt,name=on_web,json=onWeb,proto3" json:"on_web,omitempty"`             // Whether the tribe has a public web page at /t/<conversation_id>.
+	// The caller's rank. This and the following fields are set only for members.
+	Role          Role         `protobuf:"varint,15,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`
+	Rights        []Right_Kind `protobuf:"varint,16,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // The caller's current rights.
 	Permissions   *Permissions `protobuf:"bytes,17,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	Large         bool         `protobuf:"varint,18,opt,name=large,proto3" json:"large,omitempty"`                       // As in Groups.Get.
-	NameLost      bool         `protobuf:"varint,19,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"` // The tribe is hidden because another one took a name like its own at the same moment.
-	Announcement  string       `protobuf:"bytes,21,opt,name=announcement,proto3" json:"announcement,omitempty"`          // Groups.Change sets it.
+	Large         bool         `protobuf:"varint,18,opt,name=large,proto3" json:"large,omitempty"`                       // See GetGroupResponse.large.
+	NameLost      bool         `protobuf:"varint,19,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"` // True if the tribe was hidden because another tribe claimed a similar name first.
+	Announcement  string       `protobuf:"bytes,21,opt,name=announcement,proto3" json:"announcement,omitempty"`          // Set with Groups.Change.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -654,7 +655,7 @@ func (x *GetTribeResponse) GetAnnouncement() string {
 
 type ListTribesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -704,11 +705,11 @@ func (x *ListTribesRequest) GetLimit() uint32 {
 	return 0
 }
 
-// ListTribesResponse lists tribes in the order of their ids.
+// ListTribesResponse is a page of tribes, sorted by ID.
 type ListTribesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tribes        []*TribeCard           `protobuf:"bytes,1,rep,name=tribes,proto3" json:"tribes,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -757,7 +758,7 @@ func (x *ListTribesResponse) GetCursor() string {
 	return ""
 }
 
-// A TribeCard has some fields of GetTribeResponse.
+// A TribeCard is a summary of a tribe. See GetTribeResponse for the fields.
 type TribeCard struct {
 	state          protoimpl.MessageState  `protogen:"open.v1"`
 	ConversationId uint64                  `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -850,8 +851,9 @@ func (x *TribeCard) GetEndsAt() int64 {
 	return 0
 }
 
-// ChangeTribeRequest has the fields of CreateTribeRequest. An empty text removes what was there. If the visibility
-// changes and there is no join_rule, the tribe gets the default one.
+// ChangeTribeRequest changes only the fields that are set; an empty string clears a field. See
+// CreateTribeRequest for the formats and limits. Changing `visibility` without setting `join_rule` resets
+// the join rule to its default.
 type ChangeTribeRequest struct {
 	state          protoimpl.MessageState  `protogen:"open.v1"`
 	ConversationId uint64                  `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1251,8 +1253,8 @@ func (*RestoreTribeResponse) Descriptor() ([]byte, []int) {
 type MembershipLogRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Only the records of this person; empty: of everybody.
-	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`               // From the previous page; empty: the first.
+	UserId         string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // If set, returns only this user's records.
+	Cursor         string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`               // The cursor from the previous response. Omit it for the first page.
 	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1319,7 +1321,7 @@ func (x *MembershipLogRequest) GetLimit() uint32 {
 type MembershipLogResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []*TribeRecordItem     `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1369,11 +1371,13 @@ func (x *MembershipLogResponse) GetCursor() string {
 }
 
 type TribeRecordItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	What          TribeRecord_What       `protobuf:"varint,2,opt,name=what,proto3,enum=kith.v1.TribeRecord_What" json:"what,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
-	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`  // Who has added, approved or removed them, or made the invitation or the link. Empty: nobody, or they were erased.
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	What   TribeRecord_What       `protobuf:"varint,2,opt,name=what,proto3,enum=kith.v1.TribeRecord_What" json:"what,omitempty"`
+	At     int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
+	// The ID of the member who added, invited, approved or removed the user, or who created the invite link.
+	// Empty if there is none or their account was erased.
+	By            string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1436,14 +1440,14 @@ func (x *TribeRecordItem) GetBy() string {
 	return ""
 }
 
-// CreateTribeGroupRequest must have a request_id: the id of the group is computed from it.
+// CreateTribeGroupRequest requires a `request_id`, from which the group's ID is derived.
 type CreateTribeGroupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement  string                 `protobuf:"bytes,4,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	JoinRule      JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is OPEN: to all members of the tribe.
+	JoinRule      JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // Defaults to OPEN, which lets any tribe member join.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1601,7 +1605,7 @@ func (x *TribeGroupsRequest) GetConversationId() uint64 {
 	return 0
 }
 
-// TribeGroupsResponse lists groups in the order of their ids.
+// TribeGroupsResponse lists the groups, sorted by ID.
 type TribeGroupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Groups        []*TribeGroupCard      `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
@@ -1652,7 +1656,7 @@ type TribeGroupCard struct {
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Members        uint32                 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"`
 	JoinRule       JoinRule               `protobuf:"varint,4,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // Of the caller in the group; absent: they are not in it.
+	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The caller's rank in the group. Unset for non-members.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1724,10 +1728,10 @@ func (x *TribeGroupCard) GetRole() Role {
 
 type RemoveTribeGroupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The tribe's ID.
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	GroupId        uint64                 `protobuf:"varint,3,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	Dissolve       bool                   `protobuf:"varint,4,opt,name=dissolve,proto3" json:"dissolve,omitempty"` // false: it goes on as an ordinary group, for invited people only.
+	Dissolve       bool                   `protobuf:"varint,4,opt,name=dissolve,proto3" json:"dissolve,omitempty"` // If false, the group becomes a standalone, invite-only group.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1880,8 +1884,8 @@ func (x *TribeMemberStatusRequest) GetUserId() string {
 
 type TribeMemberStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Absent: they are not a member.
-	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"` // Also what it withholds from them.
+	Role          Role                   `protobuf:"varint,1,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`                  // Unset for non-members.
+	Denied        []Right_Kind           `protobuf:"varint,2,rep,packed,name=denied,proto3,enum=kith.v1.Right_Kind" json:"denied,omitempty"` // Includes the rights that the tribe's permissions withhold.
 	Moderates     bool                   `protobuf:"varint,3,opt,name=moderates,proto3" json:"moderates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1942,8 +1946,8 @@ type TribeAdmitsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	UserIds        []string               `protobuf:"bytes,2,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
-	Generation     uint64                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"` // Only makes it another question: see TribeLeaveCount.
-	Founding       bool                   `protobuf:"varint,4,opt,name=founding,proto3" json:"founding,omitempty"`     // Refuse if the caller may not create another group.
+	Generation     uint64                 `protobuf:"varint,3,opt,name=generation,proto3" json:"generation,omitempty"` // Prevents reusing a stale response. See TribeLeaveCount.
+	Founding       bool                   `protobuf:"varint,4,opt,name=founding,proto3" json:"founding,omitempty"`     // Instead, check that the caller may create another group.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2346,7 +2350,7 @@ type SyncTribeMembershipRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Owner          bool                   `protobuf:"varint,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	Fresh          bool                   `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"` // They have just founded or joined it.
+	Fresh          bool                   `protobuf:"varint,3,opt,name=fresh,proto3" json:"fresh,omitempty"` // Whether the user has just created or joined the tribe.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2625,7 +2629,7 @@ func (x *TribeNameHolderResponse) GetConversationId() uint64 {
 type ClaimTribeNameRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // As in Tribe.claimed.
+	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // See Tribe.claimed.
 	Ended          bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3126,19 +3130,22 @@ func (x *MayFetchTribeFileResponse) GetYes() bool {
 	return false
 }
 
-// SendReportRequest has a seq or a user_id. Without both, it is about the tribe or the page itself.
+// SendReportRequest identifies what is being reported. Set `seq` for a post or message, `user_id` for a
+// member, or neither for the tribe or page itself.
 type SendReportRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group that has the message; 0: it is a post.
+	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // The ID of the thread or group that contains the message. Zero for a post.
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,5,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Reason         CaseReport_Reason      `protobuf:"varint,6,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
-	Text           string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`                    // Up to 1,024 characters. Adult moderators read it, unless the caller is banned, and so may the operator.
-	ItemId         uint64                 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // The post is an album, and the report is about this item of it, and about whoever has added that.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Optional details for adult moderators and the operator, up to 1,024 characters. Moderators do not
+	// receive the text if the caller is banned.
+	Text          string `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
+	ItemId        uint64 `protobuf:"varint,8,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // To report an album item, its ID. `seq` must identify the album.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendReportRequest) Reset() {
@@ -3266,9 +3273,9 @@ func (*SendReportResponse) Descriptor() ([]byte, []int) {
 type ListReportsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                // From the previous page; empty: the first.
-	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                 // 20 is the default and the maximum.
-	CaseId         uint64                 `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // Only this case.
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                // The cursor from the previous response. Omit it for the first page.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`                 // The page size. The default and maximum is 20.
+	CaseId         uint64                 `protobuf:"varint,4,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // If set, returns only this case.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3334,8 +3341,8 @@ func (x *ListReportsRequest) GetCaseId() uint64 {
 type ListReportsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cases         []*ReportCaseItem      `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
-	Open          uint32                 `protobuf:"varint,3,opt,name=open,proto3" json:"open,omitempty"`    // The number of cases on all pages.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	Open          uint32                 `protobuf:"varint,3,opt,name=open,proto3" json:"open,omitempty"`    // The total number of open cases that the caller can see.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3395,10 +3402,11 @@ type ReportCaseItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	About *ReportCase            `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	// As it was when it was first reported. Fetch its files with the conversation_id of the tribe or the page, and without a seq.
-	// For a tribe it has the name, the description, the rules, the tags, the question and the cover; for a page the profile.
+	// The content as it was when first reported. To download its files, pass the tribe's or page's
+	// `conversation_id` and no `seq`. For a reported tribe, it contains the name, description, rules, tags,
+	// question and cover. For a page, it contains the owner's profile.
 	Content       *Content      `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
-	Reports       []*CaseReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"` // Up to 10.
+	Reports       []*CaseReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"` // The first 10 reports, and the first severe report.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3466,9 +3474,9 @@ type DecideReportRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	CaseId         uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"`     // Delete the content for everybody. false: dismiss the case.
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`      // Needed for `remove`. The author reads it. Up to 500 characters.
-	Escalate       bool                   `protobuf:"varint,6,opt,name=escalate,proto3" json:"escalate,omitempty"` // A moderator hands the case over to the operator, with or without `remove`.
+	Remove         bool                   `protobuf:"varint,4,opt,name=remove,proto3" json:"remove,omitempty"`     // True deletes the content for everyone. False dismisses the case.
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`      // Required with `remove`, and shown to the author. Up to 500 characters.
+	Escalate       bool                   `protobuf:"varint,6,opt,name=escalate,proto3" json:"escalate,omitempty"` // Hands the case over to the operator. Can be combined with `remove`.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3583,8 +3591,8 @@ func (*DecideReportResponse) Descriptor() ([]byte, []int) {
 
 type WaitingReportsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // From the previous page; empty: the first.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The profile's page size is the default and the maximum.
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. The tenant's policy sets the default and maximum.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3635,9 +3643,9 @@ func (x *WaitingReportsRequest) GetLimit() uint32 {
 
 type WaitingReportsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cases         []*OperatorCase        `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`   // Reports.List has the rest of each.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
-	All           *OperatorCases         `protobuf:"bytes,3,opt,name=all,proto3" json:"all,omitempty"`       // On all pages.
+	Cases         []*OperatorCase        `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`   // Call Reports.List for the details of a case.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	All           *OperatorCases         `protobuf:"bytes,3,opt,name=all,proto3" json:"all,omitempty"`       // The totals for the whole queue.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3819,7 +3827,7 @@ func (*RemovalNoticesRequest) Descriptor() ([]byte, []int) {
 
 type RemovalNoticesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notices       []*RemovalNotice       `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"` // At most 40 are kept.
+	Notices       []*RemovalNotice       `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"` // The 40 most recent notices.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3866,7 +3874,7 @@ type QuoteReportedRequest struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	TribeId        uint64                 `protobuf:"varint,3,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`
-	OfCase         bool                   `protobuf:"varint,4,opt,name=of_case,json=ofCase,proto3" json:"of_case,omitempty"` // The tribe has a case about it, which the caller may see. The reply has only the content.
+	OfCase         bool                   `protobuf:"varint,4,opt,name=of_case,json=ofCase,proto3" json:"of_case,omitempty"` // Returns only the content, for an existing case that the caller may see.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4168,7 +4176,7 @@ func (*ReportSentResponse) Descriptor() ([]byte, []int) {
 type RemoveReportedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
-	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // Only this item of an album goes, by a hook of that feature.
+	ItemId        uint64                 `protobuf:"varint,2,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"` // If set, a hook in package albums removes only this item.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4458,7 +4466,8 @@ func (x *TribeFounded) GetName() string {
 	return ""
 }
 
-// TribeChanged says that Tribes.Get returns something else now. A new name, join rule or permission also comes as GroupChanged.
+// TribeChanged is sent to members when a tribe's profile or settings change. Call Tribes.Get for the new
+// values. Changes to the name, join rule or permissions also send GroupChanged.
 type TribeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4495,7 +4504,8 @@ func (*TribeChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{79}
 }
 
-// TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end.
+// TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
+// when it ends.
 type TribeDissolving struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	EndsAt        int64                  `protobuf:"varint,1,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
@@ -4540,7 +4550,7 @@ func (x *TribeDissolving) GetEndsAt() int64 {
 	return 0
 }
 
-// TribeRestored says that the owner has taken back the dissolution.
+// TribeRestored is sent to members when the owner restores a dissolved tribe.
 type TribeRestored struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4577,7 +4587,7 @@ func (*TribeRestored) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{81}
 }
 
-// TribeGroupsChanged says that the tribe has a group more or less.
+// TribeGroupsChanged is sent to members when a group is added to or removed from the tribe.
 type TribeGroupsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4614,7 +4624,7 @@ func (*TribeGroupsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{82}
 }
 
-// GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now.
+// GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only.
 type GroupDetached struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4651,7 +4661,8 @@ func (*GroupDetached) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{83}
 }
 
-// ReportsChanged tells the moderators of a tribe that Reports.List returns something else now.
+// ReportsChanged is sent to a tribe's moderators when a case is opened, updated or decided. Call
+// Reports.List to refresh.
 type ReportsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4688,7 +4699,7 @@ func (*ReportsChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_tribes_tribes_proto_rawDescGZIP(), []int{84}
 }
 
-// ContentRemoved is in the log of a user: moderators have removed something of theirs.
+// ContentRemoved is sent to a user when a moderator removes their content.
 type ContentRemoved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Notice        *RemovalNotice         `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
@@ -4733,7 +4744,8 @@ func (x *ContentRemoved) GetNotice() *RemovalNotice {
 	return nil
 }
 
-// ReportEscalated is only for webhooks: a case waits for the operator, or has become severe.
+// ReportEscalated is sent when a case enters the operator's queue or becomes severe. Only webhooks receive
+// it.
 type ReportEscalated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Report        *OperatorCase          `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
@@ -4778,17 +4790,17 @@ func (x *ReportEscalated) GetReport() *OperatorCase {
 	return nil
 }
 
-// A Tribe has what only a tribe has. Its name and its visibility are in Conversation.
+// A Tribe stores the tribe-specific settings. The name and visibility are stored in Conversation.
 type Tribe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Description   string                 `protobuf:"bytes,1,opt,name=description,proto3" json:"description,omitempty"`
 	Rules         string                 `protobuf:"bytes,2,opt,name=rules,proto3" json:"rules,omitempty"`
 	Tags          []string               `protobuf:"bytes,3,rep,name=tags,proto3" json:"tags,omitempty"`
 	Cover         *Image                 `protobuf:"bytes,4,opt,name=cover,proto3" json:"cover,omitempty"`
-	CoverBy       uint32                 `protobuf:"varint,5,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // Member number of the owner of that file.
+	CoverBy       uint32                 `protobuf:"varint,5,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // The member number of the cover's uploader.
 	Home          string                 `protobuf:"bytes,6,opt,name=home,proto3" json:"home,omitempty"`
 	Question      string                 `protobuf:"bytes,7,opt,name=question,proto3" json:"question,omitempty"`
-	Claimed       string                 `protobuf:"bytes,8,opt,name=claimed,proto3" json:"claimed,omitempty"` // Names the entity of the name that it has; empty: it is hidden.
+	Claimed       string                 `protobuf:"bytes,8,opt,name=claimed,proto3" json:"claimed,omitempty"` // The key of the name entity that the tribe has claimed. Empty for a hidden tribe.
 	NameLost      bool                   `protobuf:"varint,9,opt,name=name_lost,json=nameLost,proto3" json:"name_lost,omitempty"`
 	EndsAt        int64                  `protobuf:"varint,10,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
@@ -4895,7 +4907,7 @@ func (x *Tribe) GetEndsAt() int64 {
 	return 0
 }
 
-// TribeCounts has the last numbers that a tribe has given out.
+// TribeCounts stores the last record number and case ID that a tribe assigned.
 type TribeCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Record        uint64                 `protobuf:"varint,1,opt,name=record,proto3" json:"record,omitempty"`
@@ -4948,7 +4960,7 @@ func (x *TribeCounts) GetCaseId() uint64 {
 	return 0
 }
 
-// A TribeName is the row of an entity that stands for all names that look alike.
+// A TribeName records which tribe has claimed a set of look-alike names.
 type TribeName struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -4993,7 +5005,7 @@ func (x *TribeName) GetConversationId() uint64 {
 	return 0
 }
 
-// An OwnTribe is a tribe that the user is in.
+// An OwnTribe records the user's membership in a tribe.
 type OwnTribe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Owner         bool                   `protobuf:"varint,1,opt,name=owner,proto3" json:"owner,omitempty"`
@@ -5038,7 +5050,8 @@ func (x *OwnTribe) GetOwner() bool {
 	return false
 }
 
-// A TribeRecord says that somebody has joined or left. The records of a person are deleted some time after they have last left.
+// A TribeRecord records that a user joined or left. A user's records are deleted once they have been gone
+// for `tribe_record_ttl`.
 type TribeRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	What          TribeRecord_What       `protobuf:"varint,1,opt,name=what,proto3,enum=kith.v1.TribeRecord_What" json:"what,omitempty"`
@@ -5099,7 +5112,7 @@ func (x *TribeRecord) GetBy() uint32 {
 	return 0
 }
 
-// A TribeRecordPlace puts the records of all members in order.
+// A TribeRecordPlace indexes the TribeRecords of all members in chronological order.
 type TribeRecordPlace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
@@ -5147,7 +5160,7 @@ func (x *TribeRecordPlace) GetMember() uint32 {
 // A TribeGroup is a group that belongs to this tribe.
 type TribeGroup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	By            uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // Member number of its creator.
+	By            uint32                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"` // The creator's member number.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5189,8 +5202,8 @@ func (x *TribeGroup) GetBy() uint32 {
 	return 0
 }
 
-// TribeLeaveCount counts how often a group has heard that somebody has left its tribe. The count is part of each question whether
-// somebody may join, so an answer from before is not used.
+// TribeLeaveCount counts the departures from a tribe that its group has been told about. Every admission
+// check includes the count, so a response from before a departure is never reused.
 type TribeLeaveCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Count         uint64                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
@@ -5235,27 +5248,29 @@ func (x *TribeLeaveCount) GetCount() uint64 {
 	return 0
 }
 
-// A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter.
+// A ReportCase collects the reports about one item. It is excluded from the reported user's data export,
+// because they could infer who reported them.
 type ReportCase struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Kind         ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	PlaceId      uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // Id of the thread or the group.
-	Seq          uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
-	Post         uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // Only of a comment: seq of its post.
-	Accused      string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // User id; empty: the author was erased before.
-	At           int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Of the first report, in Unix milliseconds.
-	Reporters    uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
-	Refs         []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files that are kept for the case.
-	EditedAt     int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // Of the message, in Unix milliseconds. After an edit, a report opens another case.
-	ItemId       uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // Only of an item of the album at seq.
-	ForOperator  bool                   `protobuf:"varint,11,opt,name=for_operator,json=forOperator,proto3" json:"for_operator,omitempty"`
-	OnlyOperator bool                   `protobuf:"varint,12,opt,name=only_operator,json=onlyOperator,proto3" json:"only_operator,omitempty"` // Moderators do not see it, or not any more.
-	Severe       bool                   `protobuf:"varint,13,opt,name=severe,proto3" json:"severe,omitempty"`                                 // A report has the reason CHILD_SAFETY or ILLEGAL.
-	Removed      bool                   `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                               // Moderators have removed the content.
-	Forwarded    bool                   `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                           // The case has no copy, and shows the message for as long as it stands.
-	// Only the server has these.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Kind      ReportCase_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
+	PlaceId   uint64                 `protobuf:"varint,2,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"` // The ID of the thread or group that contains the message.
+	Seq       uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	Post      uint64                 `protobuf:"varint,4,opt,name=post,proto3" json:"post,omitempty"`      // For a comment, the seq of its post.
+	Accused   string                 `protobuf:"bytes,5,opt,name=accused,proto3" json:"accused,omitempty"` // The reported user's ID. Empty if their account was already erased.
+	At        int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // The time of the first report, in Unix milliseconds.
+	Reporters uint32                 `protobuf:"varint,7,opt,name=reporters,proto3" json:"reporters,omitempty"`
+	Refs      []string               `protobuf:"bytes,8,rep,name=refs,proto3" json:"refs,omitempty"`                          // The files retained as evidence.
+	EditedAt  int64                  `protobuf:"varint,9,opt,name=edited_at,json=editedAt,proto3" json:"edited_at,omitempty"` // When the message was last edited, in Unix milliseconds. Each version has its own case.
+	ItemId    uint64                 `protobuf:"varint,10,opt,name=item_id,json=itemId,proto3" json:"item_id,omitempty"`      // For an album item, its ID.
+	// Whether the case is in the operator's queue.
+	ForOperator  bool `protobuf:"varint,11,opt,name=for_operator,json=forOperator,proto3" json:"for_operator,omitempty"`
+	OnlyOperator bool `protobuf:"varint,12,opt,name=only_operator,json=onlyOperator,proto3" json:"only_operator,omitempty"` // Whether the case is hidden from moderators.
+	Severe       bool `protobuf:"varint,13,opt,name=severe,proto3" json:"severe,omitempty"`                                 // Whether any report has the reason CHILD_SAFETY or ILLEGAL.
+	Removed      bool `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                               // Whether a moderator has already removed the content.
+	Forwarded    bool `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`                           // A forwarded message is not copied, and is shown only until it is deleted.
+	// `lent` and `cover_by` are internal, and are never sent to clients.
 	Lent          []uint64 `protobuf:"fixed64,16,rep,packed,name=lent,proto3" json:"lent,omitempty"`              // Keyed hashes of the refs in a forwarded message.
-	CoverBy       uint32   `protobuf:"varint,17,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // Member number of the owner of the cover in the copy of a tribe.
+	CoverBy       uint32   `protobuf:"varint,17,opt,name=cover_by,json=coverBy,proto3" json:"cover_by,omitempty"` // For a reported tribe, the member number of the cover's uploader.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5409,14 +5424,14 @@ func (x *ReportCase) GetCoverBy() uint32 {
 	return 0
 }
 
-// An OperatorCase is a case that waits for the operator. It names nobody.
+// An OperatorCase is an entry in the operator's queue of cases. It contains no user IDs.
 type OperatorCase struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
 	CaseId         uint64                 `protobuf:"varint,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	Kind           ReportCase_Kind        `protobuf:"varint,3,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
-	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`         // Of the first report, in Unix milliseconds.
-	Severe         bool                   `protobuf:"varint,5,opt,name=severe,proto3" json:"severe,omitempty"` // As in ReportCase.
+	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`         // The time of the first report, in Unix milliseconds.
+	Severe         bool                   `protobuf:"varint,5,opt,name=severe,proto3" json:"severe,omitempty"` // See ReportCase.severe.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5486,7 +5501,7 @@ func (x *OperatorCase) GetSevere() bool {
 	return false
 }
 
-// OperatorCases counts the cases that wait for the operator.
+// OperatorCases counts the cases in the operator's queue.
 type OperatorCases struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Severe        uint32                 `protobuf:"varint,1,opt,name=severe,proto3" json:"severe,omitempty"`
@@ -5539,7 +5554,7 @@ func (x *OperatorCases) GetOthers() uint32 {
 	return 0
 }
 
-// A CaseCopy is the content of a case, as it was first reported.
+// A CaseCopy is a snapshot of reported content, taken at the first report.
 type CaseCopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Content       *Content               `protobuf:"bytes,1,opt,name=content,proto3" json:"content,omitempty"`
@@ -5584,7 +5599,7 @@ func (x *CaseCopy) GetContent() *Content {
 	return nil
 }
 
-// A CaseReport is what one person has said about an open case.
+// A CaseReport is one user's report in an open case.
 type CaseReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        CaseReport_Reason      `protobuf:"varint,1,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
@@ -5637,10 +5652,10 @@ func (x *CaseReport) GetText() string {
 	return ""
 }
 
-// A SentReport is a report of the user. Its key is a keyed hash of what they have reported.
+// A SentReport records a report that the user sent. Its key is a keyed hash of the reported item.
 type SentReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
 	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                               // Unix milliseconds.
 	Reason         CaseReport_Reason      `protobuf:"varint,3,opt,name=reason,proto3,enum=kith.v1.CaseReport_Reason" json:"reason,omitempty"`
 	Text           string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
@@ -5706,7 +5721,7 @@ func (x *SentReport) GetText() string {
 	return ""
 }
 
-// ReportQuota has the time of a daily quota: see user.DailyQuota.
+// ReportQuota stores the state of the user's daily report quota. See user.DailyQuota.
 type ReportQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CountsUntil   int64                  `protobuf:"varint,1,opt,name=counts_until,json=countsUntil,proto3" json:"counts_until,omitempty"`
@@ -5751,14 +5766,14 @@ func (x *ReportQuota) GetCountsUntil() int64 {
 	return 0
 }
 
-// A RemovalNotice says that moderators have removed something of the user's.
+// A RemovalNotice informs a user that a moderator removed their content.
 type RemovalNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of the tribe or page.
 	Kind           ReportCase_Kind        `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.ReportCase_Kind" json:"kind,omitempty"`
 	PlaceId        uint64                 `protobuf:"varint,3,opt,name=place_id,json=placeId,proto3" json:"place_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`
-	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // Empty: they have given none.
+	Reason         string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // The moderator's reason. May be empty.
 	At             int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -6130,7 +6145,7 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x0eContentRemoved\x12.\n" +
 	"\x06notice\x18\x01 \x01(\v2\x16.kith.v1.RemovalNoticeR\x06notice:\v\x92\xb5\x18\a\b\xe7\x04\x10\x02\x18\x01\"M\n" +
 	"\x0fReportEscalated\x12-\n" +
-	"\x06report\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x06report:\v\x92\xb5\x18\a\b\xa4\x06\x10\x02\x18\x01\"\xc1\x02\n" +
+	"\x06report\x18\x01 \x01(\v2\x15.kith.v1.OperatorCaseR\x06report:\v\x92\xb5\x18\a\b\xa4\x06\x10\x02\x18\x01\"\xb8\x02\n" +
 	"\x05Tribe\x12 \n" +
 	"\vdescription\x18\x01 \x01(\tR\vdescription\x12\x14\n" +
 	"\x05rules\x18\x02 \x01(\tR\x05rules\x12\x12\n" +
@@ -6142,14 +6157,14 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aclaimed\x18\b \x01(\tR\aclaimed\x12\x1b\n" +
 	"\tname_lost\x18\t \x01(\bR\bnameLost\x12\x17\n" +
 	"\aends_at\x18\n" +
-	" \x01(\x03R\x06endsAt:+\x9a\xb5\x18'\b\xe8\x02\x1a\x1cto say what a tribe is about0\x03@\x01X\x01\"}\n" +
+	" \x01(\x03R\x06endsAt:\"\x9a\xb5\x18\x1e\b\xe8\x02\x1a\x13to describe a tribe0\x03@\x01X\x01\"\x88\x01\n" +
 	"\vTribeCounts\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\x04R\x06record\x12\x17\n" +
-	"\acase_id\x18\x02 \x01(\x04R\x06caseId:=\x9a\xb5\x189\b\xe9\x02\x1a.to number the records and the cases of a tribe0\x03@\x01X\x01\"p\n" +
+	"\acase_id\x18\x02 \x01(\x04R\x06caseId:H\x9a\xb5\x18D\b\xe9\x02\x1a9to number a tribe’s membership records and report cases0\x03@\x01X\x01\"e\n" +
 	"\tTribeName\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId::\x9a\xb5\x186\b\xea\x02\x1a+to keep tribes from looking like each other0\x03@\x01X\x01\"k\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:/\x9a\xb5\x18+\b\xea\x02\x1a to prevent lookalike tribe names0\x03@\x01X\x01\"o\n" +
 	"\bOwnTribe\x12\x14\n" +
-	"\x05owner\x18\x01 \x01(\bR\x05owner:I\x9a\xb5\x18E\b\xeb\x02\x1a/to list their tribes, and to limit their number*\x06tribes0\x01@\x01J\x01\x04X\x01\"\xea\x02\n" +
+	"\x05owner\x18\x01 \x01(\bR\x05owner:M\x9a\xb5\x18I\b\xeb\x02\x1a3to list your tribes and limit how many you can join*\x06tribes0\x01@\x01J\x01\x04X\x01\"\xda\x02\n" +
 	"\vTribeRecord\x12-\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x19.kith.v1.TribeRecord.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
@@ -6165,14 +6180,14 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x06LINKED\x10\x05\x12\f\n" +
 	"\bAPPROVED\x10\x06\x12\b\n" +
 	"\x04LEFT\x10\a\x12\v\n" +
-	"\aREMOVED\x10\b:\x85\x01\x9a\xb5\x18\x80\x01\b\xec\x02\x1aBto show the moderators of a tribe who has joined and left, and how*\x1dconversations/<id>/membership0\x01@\x01J\x02\x02\x06R\x06memberR\x06recordX\x01\"y\n" +
+	"\aREMOVED\x10\b:v\x9a\xb5\x18r\b\xec\x02\x1a4to show tribe moderators who joined or left, and how*\x1dconversations/<id>/membership0\x01@\x01J\x02\x02\x06R\x06memberR\x06recordX\x01\"\x83\x01\n" +
 	"\x10TribeRecordPlace\x12\x16\n" +
-	"\x06member\x18\x01 \x01(\rR\x06member:M\x9a\xb5\x18I\b\xed\x02\x1a3to list the records of a tribe in the order of time0\x03@\x01J\x01\x06R\x06recordX\x01\"o\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member:W\x9a\xb5\x18S\b\xed\x02\x1a=to list a tribe’s membership records in chronological order0\x03@\x01J\x01\x06R\x06recordX\x01\"y\n" +
 	"\n" +
 	"TribeGroup\x12\x0e\n" +
-	"\x02by\x18\x01 \x01(\rR\x02by:Q\x9a\xb5\x18M\b\xee\x02\x1a?to list the groups of a tribe, and to tell them who has left it0\x03@\x01J\x01\x04X\x01\"n\n" +
+	"\x02by\x18\x01 \x01(\rR\x02by:[\x9a\xb5\x18W\b\xee\x02\x1aIto list a tribe’s groups and update them when a member leaves the tribe0\x03@\x01J\x01\x04X\x01\"s\n" +
 	"\x0fTribeLeaveCount\x12\x14\n" +
-	"\x05count\x18\x01 \x01(\x04R\x05count:E\x9a\xb5\x18A\b\xef\x02\x1a6to keep out of a group whoever has just left its tribe0\x03@\x01X\x01\"\xa7\x05\n" +
+	"\x05count\x18\x01 \x01(\x04R\x05count:J\x9a\xb5\x18F\b\xef\x02\x1a;to stop users who just left a tribe from joining its groups0\x03@\x01X\x01\"\x8e\x05\n" +
 	"\n" +
 	"ReportCase\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
@@ -6203,18 +6218,18 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\n" +
 	"ALBUM_ITEM\x10\x05\x12\t\n" +
 	"\x05TRIBE\x10\x06\x12\b\n" +
-	"\x04PAGE\x10\a:^\x9a\xb5\x18Z\b\xf0\x02\x1a?to let the moderators of a tribe decide about what was reported0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x84\x02\n" +
+	"\x04PAGE\x10\a:E\x9a\xb5\x18A\b\xf0\x02\x1a&to let tribe moderators review reports0\x01@\x01J\x01\x06R\x02idX\x01j\aaccused\"\x80\x02\n" +
 	"\fOperatorCase\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x17\n" +
 	"\acase_id\x18\x02 \x01(\x04R\x06caseId\x12,\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06severe\x18\x05 \x01(\bR\x06severe:\\\x9a\xb5\x18X\b\x9c\x04\x1a0to show the operator which reports wait for them0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"\x80\x01\n" +
+	"\x06severe\x18\x05 \x01(\bR\x06severe:X\x9a\xb5\x18T\b\x9c\x04\x1a,to show the operator reports awaiting review0\x03@\x01J\x03\a\x06\x06R\x04rankR\x02idR\fconversationX\x01\"|\n" +
 	"\rOperatorCases\x12\x16\n" +
 	"\x06severe\x18\x01 \x01(\rR\x06severe\x12\x16\n" +
-	"\x06others\x18\x02 \x01(\rR\x06others:?\x9a\xb5\x18;\b\x9d\x04\x1a0to show the operator which reports wait for them0\x03@\x01X\x01\"\xba\x01\n" +
+	"\x06others\x18\x02 \x01(\rR\x06others:;\x9a\xb5\x187\b\x9d\x04\x1a,to show the operator reports awaiting review0\x03@\x01X\x01\"\xb9\x01\n" +
 	"\bCaseCopy\x12*\n" +
-	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x81\x01\x9a\xb5\x18}\b\xf1\x02\x1akto show moderators what was reported, also if its author changes or deletes it; it is deleted with its case0\x03@\x01J\x01\x06R\x02idX\x01\"\xc3\x02\n" +
+	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent:\x80\x01\x9a\xb5\x18|\b\xf1\x02\x1ajto show moderators reported content for as long as its case exists, even if the author edits or deletes it0\x03@\x01J\x01\x06R\x02idX\x01\"\xc0\x02\n" +
 	"\n" +
 	"CaseReport\x122\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
@@ -6233,23 +6248,23 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\aPRIVACY\x10\b\x12\t\n" +
 	"\x05RULES\x10\t\x12\t\n" +
 	"\x05OTHER\x10\n" +
-	":J\x9a\xb5\x18F\b\xf2\x02\x1a-to tell moderators why something was reported0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe5\x01\n" +
+	":G\x9a\xb5\x18C\b\xf2\x02\x1a*to show moderators the reason for a report0\x01@\x01J\x02\x06\x03R\x02idR\x04userX\x01\"\xe9\x01\n" +
 	"\n" +
 	"SentReport\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x122\n" +
 	"\x06reason\x18\x03 \x01(\x0e2\x1a.kith.v1.CaseReport.ReasonR\x06reason\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text:V\x9a\xb5\x18R\b\xf3\x02\x1a#to count each of their reports once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\n" +
-	"report_ttlr\x02at\"c\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text:Z\x9a\xb5\x18V\b\xf3\x02\x1a'to count each of your reports only once*\areports0\x01@\x01J\x01\x06R\x06objectX\x01b\n" +
+	"report_ttlr\x02at\"e\n" +
 	"\vReportQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:1\x9a\xb5\x18-\b\xf4\x02\x1a\"to limit how much the user reports0\x01@\x01X\x01\"\xa0\x02\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:3\x9a\xb5\x18/\b\xf4\x02\x1a$to limit how many reports you submit0\x01@\x01X\x01\"\x97\x02\n" +
 	"\rRemovalNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12,\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x18.kith.v1.ReportCase.KindR\x04kind\x12\x19\n" +
 	"\bplace_id\x18\x03 \x01(\x04R\aplaceId\x12\x10\n" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02at\x18\x06 \x01(\x03R\x02at:c\x9a\xb5\x18_\b\xf5\x02\x1a0to tell them why something of theirs was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at:Z\x9a\xb5\x18V\b\xf5\x02\x1a'to explain why your content was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\n" +
 	"report_ttlr\x02at2\xc9\x13\n" +
 	"\x06Tribes\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\n" +

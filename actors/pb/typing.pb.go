@@ -76,7 +76,7 @@ func (Activity) EnumDescriptor() ([]byte, []int) {
 type TypeRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"` // Not needed: a repeated request has no other effect.
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"` // Optional, because repeating the request is harmless.
 	Activity       Activity               `protobuf:"varint,3,opt,name=activity,proto3,enum=kith.v1.Activity" json:"activity,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -249,8 +249,8 @@ func (x *BlockedUsersResponse) GetUsers() []uint64 {
 	return nil
 }
 
-// Typed contains the activity of its author. It is valid for six seconds, or until the
-// author's next Typed event or message.
+// Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
+// it for 6 seconds, or until that user's next Typed event or message.
 type Typed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activity      Activity               `protobuf:"varint,1,opt,name=activity,proto3,enum=kith.v1.Activity" json:"activity,omitempty"`

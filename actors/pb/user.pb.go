@@ -21,36 +21,34 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Account is the user themselves. It is written together with the first row of the entity, so
-// that the number of the entity belongs to this user from then on. A second subject with the
-// same number is refused and never mistaken for this user.
+// Account binds a user entity to a user ID. It is written with the entity's first row. Another user ID
+// that hashes to the same entity number is rejected, so the two are never confused.
 type Account struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	UserId string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	// Unix milliseconds; 0: others have referred to this user, but the user has never signed in.
+	// Unix milliseconds, or 0 if other users have referred to this user but the user has never signed in.
 	CreatedAt int64 `protobuf:"varint,2,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	ClaimedAt int64 `protobuf:"varint,3,opt,name=claimed_at,json=claimedAt,proto3" json:"claimed_at,omitempty"` // When this row was written, in Unix milliseconds.
-	// They have deleted their account, and can keep it until this time, in Unix milliseconds; 0: they
-	// have not.
+	// When a pending account deletion becomes final, in Unix milliseconds, or 0 if none is pending.
 	LeavesAt int64 `protobuf:"varint,4,opt,name=leaves_at,json=leavesAt,proto3" json:"leaves_at,omitempty"`
-	// When they were erased, in Unix milliseconds; 0: they were not. Then the row is all that is left
-	// of them: the user id is empty, and the row keeps others from using it for some time.
+	// When the user was erased, in Unix milliseconds, or 0. After erasure this row is a tombstone with an
+	// empty user_id, which temporarily prevents reuse of the ID.
 	ErasedAt int64  `protobuf:"varint,5,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"`
-	FreeAt   int64  `protobuf:"varint,6,opt,name=free_at,json=freeAt,proto3" json:"free_at,omitempty"` // When the user id becomes available again, in Unix milliseconds.
-	Done     bool   `protobuf:"varint,7,opt,name=done,proto3" json:"done,omitempty"`                   // All other rows of the user are deleted.
-	Places   uint32 `protobuf:"varint,8,opt,name=places,proto3" json:"places,omitempty"`               // How many other entities were told to forget the user.
-	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device of theirs last connected, in Unix milliseconds, rounded down to the day.
-	// After how many days without use the account is deleted; 0: what the server does otherwise.
+	FreeAt   int64  `protobuf:"varint,6,opt,name=free_at,json=freeAt,proto3" json:"free_at,omitempty"` // When the user ID becomes available again, in Unix milliseconds.
+	Done     bool   `protobuf:"varint,7,opt,name=done,proto3" json:"done,omitempty"`                   // Whether erasure has deleted all of the user's other rows.
+	Places   uint32 `protobuf:"varint,8,opt,name=places,proto3" json:"places,omitempty"`               // The number of other entities that the erasure was propagated to.
+	UsedAt   int64  `protobuf:"varint,9,opt,name=used_at,json=usedAt,proto3" json:"used_at,omitempty"` // When a device last connected, in Unix milliseconds, rounded down to the day.
+	// The days of inactivity after which the account is deleted. Zero means the server's default.
 	IdleDays     uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
-	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds; 0: not since used_at.
-	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // Why the tenant keeps them out; empty: it does not.
-	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for a server key. The security log has it, too.
-	// The user id and the seq of AccountErased, for the tenant's webhook: the log is deleted before that has
-	// the event. If the tenant has no webhook, they go with the log.
+	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds, or 0 if not since used_at.
+	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason for the suspension. Empty if the user is not suspended.
+	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for calls by a server key. Also recorded in the security log.
+	// The user ID and seq of the AccountErased event, kept for the tenant's webhook because the log is
+	// deleted before delivery. Without a webhook, they are cleared along with the log.
 	ErasedId  string `protobuf:"bytes,14,opt,name=erased_id,json=erasedId,proto3" json:"erased_id,omitempty"`
 	ErasedSeq uint64 `protobuf:"varint,15,opt,name=erased_seq,json=erasedSeq,proto3" json:"erased_seq,omitempty"`
-	// The tenant's privacy defaults when this row was created. A default that the tenant opens later
-	// applies only to new accounts.
+	// The tenant's privacy defaults when this row was created. If the tenant later relaxes a default, the
+	// change applies only to new accounts.
 	MessagesOpenByDefault  bool `protobuf:"varint,16,opt,name=messages_open_by_default,json=messagesOpenByDefault,proto3" json:"messages_open_by_default,omitempty"`
 	FoundByNumberByDefault bool `protobuf:"varint,17,opt,name=found_by_number_by_default,json=foundByNumberByDefault,proto3" json:"found_by_number_by_default,omitempty"`
 	unknownFields          protoimpl.UnknownFields
@@ -210,7 +208,7 @@ var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x8d\x05\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe8\x04\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -233,7 +231,7 @@ const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
 	"erased_seq\x18\x0f \x01(\x04B\x04\xb0\xb5\x18\x01R\terasedSeq\x127\n" +
 	"\x18messages_open_by_default\x18\x10 \x01(\bR\x15messagesOpenByDefault\x12:\n" +
-	"\x1afound_by_number_by_default\x18\x11 \x01(\bR\x16foundByNumberByDefault:T\x9a\xb5\x18P\b(\x1a=to know that the user exists and which subject has the number*\aaccount0\x01@\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x1afound_by_number_by_default\x18\x11 \x01(\bR\x16foundByNumberByDefault:/\x9a\xb5\x18+\b(\x1a\x18to identify your account*\aaccount0\x01@\x01X\x01B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_user_proto_rawDescOnce sync.Once

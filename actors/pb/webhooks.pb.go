@@ -164,10 +164,10 @@ func (x *ShowReportWebhookRequest) GetSeq() uint64 {
 
 type ShowWebhookResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // "message.sent"
-	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent: the event is no longer in the log.
-	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // Whose account it is.
-	HiddenFrom    []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // People of a direct conversation who do not get the event.
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`                               // The webhook event type, such as "message.sent".
+	Event         *Event                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`                             // Absent if the event is no longer in the log.
+	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // The account's user. Set only for account events.
+	HiddenFrom    []string               `protobuf:"bytes,4,rep,name=hidden_from,json=hiddenFrom,proto3" json:"hidden_from,omitempty"` // The participants of a direct conversation who do not receive the event.
 	Setting       *WebhookSetting        `protobuf:"bytes,5,opt,name=setting,proto3" json:"setting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -238,13 +238,13 @@ func (x *ShowWebhookResponse) GetSetting() *WebhookSetting {
 	return nil
 }
 
-// A WebhookSetting says where something is written, and for whom.
+// A WebhookSetting describes where a message was posted and who can read it.
 type WebhookSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Type          Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
-	ParentId      uint64                 `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`         // The tribe or the page of a thread, or the tribe of a group.
-	Post          uint64                 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`                                 // Of a thread.
-	Readers       Readers_Kind           `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.v1.Readers_Kind" json:"readers,omitempty"` // Of a post, or of that of a thread.
+	ParentId      uint64                 `protobuf:"varint,2,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`         // A thread's tribe or page, or a group's tribe.
+	Post          uint64                 `protobuf:"varint,3,opt,name=post,proto3" json:"post,omitempty"`                                 // For a thread, the seq of its post.
+	Readers       Readers_Kind           `protobuf:"varint,4,opt,name=readers,proto3,enum=kith.v1.Readers_Kind" json:"readers,omitempty"` // Who can read the post. For a thread, this refers to its parent post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,7 +311,7 @@ type CheckMessageRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message that is being edited; 0: a new message.
+	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the edited message, or zero for a new message.
 	Setting        *WebhookSetting        `protobuf:"bytes,4,opt,name=setting,proto3" json:"setting,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -379,7 +379,8 @@ type CheckMessageResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Refused bool                   `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"`
 	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // Shown to the sender.
-	// Nobody was asked, because this server has too many checks or is starting or stopping.
+	// True if the webhook was not called, because the server has too many checks in progress or is starting
+	// or stopping.
 	Busy          bool `protobuf:"varint,3,opt,name=busy,proto3" json:"busy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// Arabic and Hebrew attach articles, conjunctions and prepositions to the next word. Without a
-// dictionary, such a clitic cannot be told from the word's own first letters. So a text is indexed
-// with every reading (decision 330).
+// Arabic and Hebrew attach articles, conjunctions and prepositions (clitics) to the next word. Without a
+// dictionary, a clitic is indistinguishable from the word's first letters, so each word is indexed both
+// with and without its possible clitics (decision 330).
 const (
 	arabicArticles  = "ال وال فال بال كال لل وبال وكال ولل فبال فلل"
 	arabicParticles = "و ف ب ل وب ول فب فل"
@@ -18,14 +18,15 @@ const (
 	minBaseChars = 3
 )
 
-// addWithoutClitics adds an alternative term for each clitic that a term may begin with.
+// addWithoutClitics adds an alternative term for each possible clitic at the start of t, with that clitic
+// removed.
 func (ts *Terms) addWithoutClitics(t term) {
 	word := ts.bytes[t.begin:t.end]
 	add := func(clitics string, minChars int) {
 		for clitic := range strings.SplitSeq(clitics, " ") {
 			if base, ok := cutClitic(word, clitic, minChars); ok {
 				ts.addAlternative(t, t.end-len(base), t.end)
-				if short := withoutArticle(base); len(short) < len(base) { // A query for base looks up this term.
+				if short := withoutArticle(base); len(short) < len(base) { // Queries are stripped of articles in the same way.
 					ts.addAlternative(t, t.end-len(short), t.end)
 				}
 			}
@@ -33,7 +34,7 @@ func (ts *Terms) addWithoutClitics(t term) {
 	}
 	switch first, _ := utf8.DecodeRune(word); {
 	case isArabic(first):
-		add(arabicArticles, minBaseChars-1) // An article is less ambiguous than one letter.
+		add(arabicArticles, minBaseChars-1) // Articles are less ambiguous than particles, so allow a shorter base.
 		add(arabicParticles, minBaseChars)
 	case '\u05d0' <= first && first <= '\u05ea':
 		add(hebrewParticles, minBaseChars)

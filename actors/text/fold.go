@@ -24,17 +24,17 @@ func parsePairs(pairs string) map[rune]rune {
 	return m
 }
 
-// maxRare limits the cache Terms.rare. 4,096 is more than any language needs.
+// maxRare limits the number of characters in the Terms.rare cache. It is enough for any single language.
 const maxRare = 4096
 
-// fold appends the form in which a character is compared.
+// fold appends the normalized, lowercase form of r to ts.bytes.
 func (ts *Terms) fold(r rune, class charClass) {
 	if isCommonHan(r) {
 		ts.bytes = utf8.AppendRune(ts.bytes, Simplify(r))
 		return
 	}
 	r = unicode.ToLower(r)
-	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isSyllable(r) { // "й" is a letter of its own.
+	if r < utf8.RuneSelf || 'а' <= r && r <= 'я' || class == emoji || isSyllable(r) { // Normalization would turn "й" into "и".
 		ts.bytes = utf8.AppendRune(ts.bytes, r)
 		return
 	}
@@ -60,14 +60,14 @@ func normalize(r rune, class charClass) string {
 	var b []byte
 	for _, part := range norm.NFKD.String(string(r)) {
 		if !isAccent(part) || b == nil {
-			b = utf8.AppendRune(b, unicode.ToLower(unicode.ToUpper(part))) // Greek has two small sigmas.
+			b = utf8.AppendRune(b, unicode.ToLower(unicode.ToUpper(part))) // Unifies the two lowercase Greek sigmas.
 		}
 	}
 	return string(b)
 }
 
-// Each character of variants is compared as the character at the same offset of baseLetters.
-// web/src/i18n/search.ts has the same table.
+// foldVariant maps each character in variants to the character at the same offset in baseLetters. Keep
+// this table in sync with web/src/i18n/search.ts.
 const (
 	variants = "ぁぃぅぇぉっゃゅょゎゕゖ" + // small kana
 		"\u0671\u06a9\u06aa\u0649\u06cc\u06d2\u0629\u06be\u06c1\u06c3\u06d5" + // Arabic, Persian and Urdu alef, kaf, yeh and heh

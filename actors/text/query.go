@@ -8,46 +8,53 @@ import (
 )
 
 const (
-	// maxQueryChars and maxQueryWords bound what somebody looks for: a long sentence.
+	// maxQueryChars and maxQueryWords limit a search query to about the length of a long sentence.
 	maxQueryChars = 256
 	maxQueryWords = 16
-	// minPrefixChars is the shortest word that also finds longer ones, and its other forms. "an" would find half of all messages.
+	// minPrefixChars is the minimum word length for prefix and stem matching. A shorter prefix, such as
+	// "an", would match half of all messages.
 	minPrefixChars = 3
-	// minFuzzyChars is the shortest word in which a typo is forgiven. Shorter words are mostly one typo apart.
+	// minFuzzyChars is the minimum word length for fuzzy matching. Too many shorter words differ by only
+	// one letter.
 	minFuzzyChars = 4
-	// rareBytes is what a character costs that has to be looked up in Unicode's tables.
+	// rareBytes is the cost that Query.Cost adds for each character that requires a Unicode table lookup.
 	rareBytes = 64
-	// maxSpans bounds the places of one phrase in a text. More than an excerpt marks.
+	// maxSpans limits the matches reported per phrase and text. An excerpt highlights fewer than this.
 	maxSpans = 32
 )
 
 // MatchOptions controls how loosely words match.
 type MatchOptions struct {
-	Prefix bool // each word finds all that begin with it
-	Fuzzy  bool // and those that are one typo away
+	Prefix bool // treat every query word as a prefix, however short
+	Fuzzy  bool // allow one typo per word
 }
 
 // Query is a parsed search query. A text matches if it contains all of the query's phrases.
 type Query struct {
 	all   []phrase
-	text  Terms     // of the text that was looked at last
-	stems StemCache // of that text only: what a hidden one has must not change what is found
+	text  Terms     // terms of the most recently tokenized text
+	stems StemCache // cleared for each text, so that hidden messages cannot affect results
 }
 
-// A phrase has words that must stand together: those in quotation marks, and those that were typed without a space, as in "wi-fi".
+// A phrase is a sequence of words that must be adjacent, because they were quoted or typed without spaces,
+// as in "wi-fi".
 type phrase []Word
 
-// A Word finds terms. The index has terms as they were written, and stems are only computed here: so the index costs less, and a
-// better stemmer needs no new one. All terms that a word finds begin with its first letter, and so are in one row of each block.
+// A Word is one word of a query, which is matched against indexed terms.
+//
+// Stemming happens only at query time. This keeps indexing cheap, and allows changing the stemmer without
+// reindexing. All matching terms share the word's first letter, so a lookup reads only one row per index
+// block.
 type Word struct {
 	Term   []byte
-	prefix bool   // it also finds longer terms
-	stem   string // it also finds terms with this stem; empty: none
-	root   []byte // all of these begin so
+	prefix bool   // also match terms that start with Term
+	stem   string // if not empty, also match terms with this stem
+	root   []byte // common prefix of all terms with that stem
 	fuzzy  bool
 }
 
-// ParseQuery returns the phrases that somebody has typed.
+// ParseQuery parses a user's search query. Text in quotation marks is an exact phrase. It returns the
+// error search_query_too_long if the query exceeds 16 words or 256 characters.
 func ParseQuery(typed string, m MatchOptions) (*Query, error) {
 	if len(typed) > utf8.UTFMax*maxQueryChars || utf8.RuneCountInString(typed) > maxQueryChars || len(strings.Fields(typed)) > maxQueryWords {
 		return nil, errSearchQueryTooLong.With(maxQueryWords, maxQueryChars)
@@ -80,7 +87,7 @@ func (p *Query) add(text string, m *MatchOptions) {
 		w := Word{Term: bytes.Clone(p.text.At(i))}
 		switch chars := utf8.RuneCount(w.Term); {
 		case t.unspaced:
-			w.prefix = true // In the text, the last character may be followed by another one.
+			w.prefix = true // The query's last character may be the first half of an indexed bigram.
 		case m != nil && i == len(p.text.all)-1:
 			if i == 0 { // Alternative terms match only single words.
 				w.Term = withoutArticle(w.Term)
@@ -107,7 +114,8 @@ func (p *Query) Words() (words []Word) {
 	return words
 }
 
-// Cost returns about how long Match takes for a text, in bytes of plain text that could be compared with one word meanwhile.
+// Cost estimates the CPU cost of calling Match on text. One unit is the cost of matching one byte of ASCII
+// text against a one-word query.
 func (p *Query) Cost(text string) uint64 {
 	words := 0
 	for _, phrase := range p.all {
@@ -122,12 +130,13 @@ func (p *Query) Cost(text string) uint64 {
 	return uint64(cost)
 }
 
-// IsFuzzy reports whether a typo is forgiven in any word.
+// IsFuzzy reports whether any word of the query uses fuzzy matching.
 func (p *Query) IsFuzzy() bool {
 	return slices.ContainsFunc(p.all, func(words phrase) bool { return words[len(words)-1].fuzzy })
 }
 
-// Match returns the first places where a text has the phrases, in the order of the text, and whether it has all of them.
+// Match reports whether text contains all of the query's phrases. If so, it also returns the spans of the
+// first 32 matches of each phrase, sorted by position.
 func (p *Query) Match(text string) (found []Span, all bool) {
 	if len(p.all) == 0 {
 		return nil, true
@@ -149,10 +158,10 @@ func (p *Query) Match(text string) (found []Span, all bool) {
 	return slices.Compact(found), true
 }
 
-// matchesAt reports whether the text has a phrase from a term on.
+// matchesAt reports whether the phrase occurs in the current text, starting at term index first.
 func (p *Query) matchesAt(words phrase, first int) bool {
 	if first+len(words) > p.text.plain && (len(words) > 1 || len(words[0].Term) <= p.text.all[first].first) {
-		return false // An alternative term has no neighbours. The first word of a joined term matches by itself.
+		return false // Alternative terms cannot be in a phrase, and must not duplicate a match of their first word.
 	}
 	for i := range words {
 		if !words[i].Matches(p.text.At(first+i), &p.stems) {
@@ -162,7 +171,8 @@ func (p *Query) matchesAt(words phrase, first int) bool {
 	return true
 }
 
-// Matches reports whether the word finds a term. Without stems it finds all terms with its root.
+// Matches reports whether w matches term. If known is nil, it skips stemming and accepts any term that
+// starts with w's root.
 func (w *Word) Matches(term []byte, known *StemCache) bool {
 	switch {
 	case term[0] != w.Term[0]:
@@ -175,7 +185,8 @@ func (w *Word) Matches(term []byte, known *StemCache) bool {
 	return w.fuzzy && oneTypoApart(term, w.Term)
 }
 
-// oneTypoApart reports whether a letter after the first one was left out, added, mistyped or swapped with the next.
+// oneTypoApart reports whether a and b differ by one insertion, deletion, substitution or transposition.
+// Their first letters must be equal.
 func oneTypoApart(a, b []byte) bool {
 	if max(len(a)-len(b), len(b)-len(a)) > utf8.UTFMax {
 		return false

@@ -13,21 +13,22 @@ import (
 // StemCache caches the stems of terms.
 type StemCache struct {
 	known map[string]string
-	limit int // no other terms have a stem when so many are known; 0: any number
+	limit int // maximum number of stems to compute; zero means unlimited
 }
 
 // Len returns the number of stems that were computed.
 func (s *StemCache) Len() int { return len(s.known) }
 
 const (
-	// StemBytes is how many bytes can be read in the time of one stem.
+	// StemBytes is the cost of computing one stem, expressed as the number of bytes that can be scanned in
+	// the same time.
 	StemBytes = 128
-	// maxTextStems bounds the stems of one text. Only a text that was made for it has so many different words with the root of
-	// the one that is looked for.
+	// maxTextStems limits the stems computed per text. Only a maliciously crafted text has more distinct
+	// words that share a query word's root.
 	maxTextStems = 32
 )
 
-// has reports whether a term has a stem. Without stems, it may.
+// has reports whether the stem of term equals stem. A nil cache always returns true.
 func (s *StemCache) has(term []byte, stem string) bool {
 	if s == nil {
 		return true
@@ -44,7 +45,7 @@ func (s *StemCache) has(term []byte, stem string) bool {
 
 // stemOf returns the stem of an English, Russian or Arabic word, and "" for other scripts.
 func stemOf(term []byte) string {
-	switch string(term) { // The stemmer takes these for the plurals of other words, or knows no ending of them.
+	switch string(term) { // The stemmer gets these irregular verb forms wrong.
 	case "goes", "gone":
 		return "go"
 	case "does":
@@ -58,7 +59,7 @@ func stemOf(term []byte) string {
 		russian.Stem(env)
 	case isArabic(first):
 		if arabic.Stem(env); !strings.HasPrefix(string(term), env.Current()) {
-			return "" // The index finds terms by their first letter, so only suffixes may go.
+			return "" // Lookups use the first letter, so the stem must be a prefix of the term.
 		}
 	default:
 		return ""
@@ -66,11 +67,12 @@ func stemOf(term []byte) string {
 	return env.Current()
 }
 
-// isShortVerb reports whether a word of two letters has other forms.
+// isShortVerb reports whether term is a two-letter verb that should be stemmed despite its length.
 func isShortVerb(term []byte) bool { return string(term) == "go" || string(term) == "do" }
 
-// rootOf returns what the forms of a stem begin with. The English stemmer may change last letters: "happy", "possibility" and
-// "dying" have the stems "happi", "possibl" and "die".
+// rootOf returns the prefix shared by all words with the given stem. It can be shorter than the stem,
+// because the English stemmer changes final letters: "happy", "possibility" and "dying" become "happi",
+// "possibl" and "die".
 func rootOf(stem string) []byte {
 	switch {
 	case len(stem) < 3:

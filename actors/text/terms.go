@@ -8,26 +8,29 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// A text is compared by its terms: its words without capitals and accents, and each emoji. Chinese, Japanese, Korean and Thai have no
-// spaces that could be trusted, so each of their characters is a term together with the next one: "東京都" has 東京, 京都 and 都.
+// Search compares texts by their terms. A term is an emoji, or a word in lowercase without accents.
+// Chinese, Japanese, Korean and Thai do not reliably separate words with spaces, so they are split into
+// overlapping bigrams: "東京都" yields 東京, 京都 and 都.
 
-// Fingerprint changes whenever the terms of a text may change, so that an index can rebuild itself.
-// It covers the Unicode version and this package's tables. Raise its number after changing the code.
+// Fingerprint identifies the tokenizer version, so that an index can detect when it must be rebuilt. It
+// includes the Unicode version and this package's tables. Increment the leading number after any code
+// change that affects tokenization.
 const Fingerprint = "1 " + unicode.Version + norm.Version + hanPairs + variants + baseLetters +
 	arabicArticles + arabicParticles + hebrewParticles
 
-// maxTermBytes is where a term is cut. 64: longer words are hashes and keys, and their beginning finds them.
+// maxTermBytes is the length at which terms are truncated. Longer words are usually hashes or keys, which
+// can still be found by prefix.
 const maxTermBytes = 64
 
-// A Terms has the terms of a text. It can be used again for the next one, and then allocates nothing.
+// Terms holds the terms of a tokenized text. Reuse it across texts to avoid allocations.
 type Terms struct {
-	bytes []byte // of all terms
+	bytes []byte // all terms, concatenated
 	all   []term
-	rare  map[rune]string // how characters are folded that need Unicode's tables
-	plain int             // how many of them Split has found
+	rare  map[rune]string // cache of folded characters that require a Unicode table lookup
+	plain int             // number of terms found by Split, excluding alternative terms
 
-	marked map[[2]rune]rune // what withMark has found
-	breaks []wordBreak      // in the order of the text
+	marked map[[2]rune]rune // cache for withMark
+	breaks []wordBreak      // sorted by position
 }
 
 // A wordBreak is the position of a zero-width non-joiner in a term.
@@ -37,10 +40,10 @@ type wordBreak struct {
 }
 
 type term struct {
-	begin, end int // in terms.bytes
+	begin, end int // offsets in Terms.bytes
 	Span
 	unspaced bool
-	first    int // of a joined term: the bytes of its first word
+	first    int // for a joined term, the length of its first word in bytes
 }
 
 // A Span is a range of bytes in a text.
@@ -49,13 +52,13 @@ type Span struct{ From, To int }
 // Len returns the number of terms.
 func (ts *Terms) Len() int { return len(ts.all) }
 
-// Unspaced reports whether a term is of a script without spaces.
+// Unspaced reports whether term i is in a script that is written without spaces, such as Chinese.
 func (ts *Terms) Unspaced(i int) bool { return ts.all[i].unspaced }
 
-// At returns a term. It is valid until the next Split.
+// At returns term i. The result is valid until the next call to Split.
 func (ts *Terms) At(i int) []byte { return ts.bytes[ts.all[i].begin:ts.all[i].end] }
 
-// Split finds the terms of a text.
+// Split tokenizes text, replacing the previous contents of ts.
 func (ts *Terms) Split(text string) {
 	ts.bytes, ts.all, ts.breaks = ts.bytes[:0], ts.all[:0], ts.breaks[:0]
 	last := separator
@@ -89,9 +92,10 @@ func (ts *Terms) Split(text string) {
 	ts.plain = len(ts.all)
 }
 
-// SplitAndJoin is Split for a text that is searched. It appends alternative terms:
-//   - hyphenated words joined, so that "email" finds "e-mail"
-//   - the parts around a zero-width non-joiner, for which Persian writers also type a space
+// SplitAndJoin is like Split, but for a text that is being indexed or searched. It also appends these
+// alternative terms:
+//   - hyphenated words without the hyphen, so that "email" matches "e-mail"
+//   - the parts on each side of a zero-width non-joiner, which Persian users often type as a space
 //   - Arabic and Hebrew words without their clitics
 func (ts *Terms) SplitAndJoin(text string) {
 	ts.Split(text)
@@ -119,14 +123,16 @@ func (ts *Terms) SplitAndJoin(text string) {
 	}
 }
 
-// addAlternative adds a range of a term's bytes as a term. A match highlights the whole word.
+// addAlternative adds ts.bytes[begin:end] as an alternative term. It keeps the original term's span, so
+// that a match highlights the whole word.
 func (ts *Terms) addAlternative(of term, begin, end int) {
 	if begin < end {
 		ts.all = append(ts.all, term{begin: begin, end: end, Span: of.Span})
 	}
 }
 
-// compose returns the first character of a text. Some systems write "й", Korean syllables and voiced kana in several parts.
+// compose returns the first character of text in composed form, and the number of bytes consumed. Some
+// systems encode "й", Korean syllables and voiced kana as several code points.
 func (ts *Terms) compose(text string) (r rune, size int) {
 	for r, size = utf8.DecodeRuneInString(text); ; {
 		part, more := utf8.DecodeRuneInString(text[size:])
@@ -138,9 +144,10 @@ func (ts *Terms) compose(text string) (r rune, size int) {
 	}
 }
 
-// joined returns the character that two make together, or 0. To ask Unicode's tables each time would take microseconds.
+// joined returns the composition of r and part, or 0 if they do not compose. It avoids general Unicode
+// normalization, which takes microseconds per call.
 func (ts *Terms) joined(r, part rune) rune {
-	const vowels, endings = 21, 28 // of Korean syllables; the first ending is none
+	const vowels, endings = 21, 28 // Hangul vowels and final consonants, including "no final"
 	switch {
 	case 0x1161 <= part && part <= 0x1175 && 0x1100 <= r && r <= 0x1112:
 		return '가' + ((r-0x1100)*vowels+part-0x1161)*endings
@@ -155,7 +162,8 @@ func (ts *Terms) joined(r, part rune) rune {
 
 func isSyllable(r rune) bool { return '가' <= r && r <= '힣' }
 
-// withMark is joined for a breve and the marks of kana. There are under a thousand such pairs.
+// withMark composes a letter with a breve or a kana voicing mark, or returns 0. Its cache needs no limit,
+// because there are fewer than 1,000 such pairs.
 func (ts *Terms) withMark(pair [2]rune) rune {
 	whole, known := ts.marked[pair]
 	if !known {
@@ -179,12 +187,13 @@ func (ts *Terms) extend(r rune, class charClass, at Span) {
 	t.end, t.To = len(ts.bytes), at.To
 }
 
-// extendByASCII is a quick way to add the letters and digits from text[i] on to the last term. It returns where it has stopped.
+// extendByASCII is a fast path that appends the ASCII letters and digits starting at text[i] to the last
+// term. It returns the offset of the first unconsumed byte.
 func (ts *Terms) extendByASCII(text string, i int) int {
 	t, from := &ts.all[len(ts.all)-1], i
 	for ; i < len(text) && isASCIILetter(text[i]); i++ {
 		if len(ts.bytes)-t.begin < maxTermBytes {
-			ts.bytes = append(ts.bytes, text[i]|0x20) // Digits have this bit already.
+			ts.bytes = append(ts.bytes, text[i]|0x20) // Lowercases letters and leaves digits unchanged.
 		}
 	}
 	if i > from {
@@ -199,11 +208,11 @@ func isASCIILetter(b byte) bool { return (b|0x20)-'a' < 26 || b-'0' < 10 }
 type charClass int8
 
 const (
-	separator    charClass = iota // it separates terms
-	alphanumeric                  // also a digit
+	separator    charClass = iota // whitespace or punctuation
+	alphanumeric                  // a letter or digit
 	unspaced                      // a letter of a script without spaces
-	emoji                         // also the sign of a currency
-	ignorable                     // people leave it out when they search: an accent, a soft hyphen, the colour of an emoji
+	emoji                         // an emoji or currency symbol
+	ignorable                     // ignored in searches: accents, soft hyphens and emoji skin tones
 )
 
 func classOf(r rune) charClass {
@@ -213,7 +222,7 @@ func classOf(r rune) charClass {
 			return alphanumeric
 		}
 		return separator
-	case isCommonHan(r), isSyllable(r), 0x2F00 <= r && r <= 0x2FD5: // Text copied from PDFs has Kangxi radicals.
+	case isCommonHan(r), isSyllable(r), 0x2F00 <= r && r <= 0x2FD5: // Text copied from PDFs can contain Kangxi radicals.
 		return unspaced
 	case isAccent(r), r == tatweel, unicode.In(r, unicode.Cf, unicode.Variation_Selector) && r != '\u200b', 0x1F3FB <= r && r <= 0x1F3FF:
 		return ignorable
@@ -234,11 +243,12 @@ const (
 	nonJoiner = '\u200c' // separates the parts of a Persian word
 )
 
-// isCommonHan saves most Chinese characters a search in Unicode's tables.
+// isCommonHan reports whether r is in the main CJK Unified Ideographs block. It is faster than a Unicode
+// table lookup.
 func isCommonHan(r rune) bool { return 0x4E00 <= r && r <= 0x9FFF }
 
-// isAccent reports whether a character is an accent, or a vowel or recitation mark of Hebrew, Arabic
-// or Syriac. The marks of other scripts are not optional.
+// isAccent reports whether r is an accent, or a vowel or recitation mark in Hebrew, Arabic or Syriac.
+// Marks in other scripts are essential to spelling, so they are excluded.
 func isAccent(r rune) bool {
 	return (0x0300 <= r && r <= 0x074A || 0x0890 <= r && r <= 0x08FF) && unicode.Is(unicode.Mn, r)
 }

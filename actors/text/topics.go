@@ -11,19 +11,22 @@ import (
 )
 
 const (
-	// maxTopicTextBytes is how much of a text is read: what it is about is mostly said at its beginning.
+	// maxTopicTextBytes limits how much of each text is analyzed. The topic is usually clear from the
+	// start of a text.
 	maxTopicTextBytes = 600
-	// maxTopicTerms bounds the different words, because each needs its stem. 500 usual messages have half as many.
+	// maxTopicTerms limits the number of distinct words, because each one must be stemmed. 500 typical
+	// messages contain about 2,000.
 	maxTopicTerms = 4000
-	// minTopicChars leaves out short words, of which too many mean nothing.
+	// minTopicChars is the minimum length of a topic word. Shorter words are rarely meaningful.
 	minTopicChars = 4
-	// minTexts is how many texts must have a word before they are about it.
+	// minTexts is the number of texts in which a word must appear to be a topic.
 	minTexts = 2
-	// minQuestionTerms leaves out "really?".
+	// minQuestionTerms is the minimum number of terms in a question. It excludes remarks such as
+	// "really?".
 	minQuestionTerms = 3
 )
 
-// Words are listed as terms, between spaces. There are lists for English, Russian and Chinese.
+// Stop words and time-related words in English, Russian and Chinese, in normalized form.
 const (
 	commonWords = ` about actually after again also always another anybody anyone anything around back been before being best better both bring came cant come coming
  could didn does doesn doing done dont down each else even ever every everybody everyone everything first from getting give going gonna good great haha have haven hello here
@@ -42,10 +45,11 @@ const (
  明天 后天 今晚 明晚 明早 周一 周二 周三 周四 周五 周六 周日 周末 星期 下周 截止 `
 )
 
-// A Topics finds the words that some texts are about: those that several of them have, in any form.
+// Topics extracts keywords from a set of texts. A topic is a word whose stem appears in several of the
+// texts. The zero value is ready to use.
 type Topics struct {
 	terms  Terms
-	byTerm map[string]*topic // nil for a word that cannot be one
+	byTerm map[string]*topic // nil for terms that cannot be topics, such as stop words
 	byStem map[string]*topic
 	timely map[string]bool
 	all    []*topic
@@ -53,15 +57,15 @@ type Topics struct {
 }
 
 type topic struct {
-	word     string // as it was written first, in small letters
+	word     string // the first spelling seen, in lowercase
 	unspaced bool
-	in       []int // the texts that have it
+	in       []int // indexes of the texts that contain the word
 }
 
 // Traits holds the properties that Topics.Add detects in a text.
 type Traits struct{ IsQuestion, MentionsTime bool }
 
-// Add reads the next text.
+// Add records the words of text and returns its traits.
 func (t *Topics) Add(text string) (g Traits) {
 	if t.byTerm == nil {
 		t.byTerm, t.byStem, t.timely = map[string]*topic{}, map[string]*topic{}, map[string]bool{}
@@ -87,7 +91,7 @@ func (t *Topics) Add(text string) (g Traits) {
 	return Traits{IsQuestion: strings.ContainsAny(text, "?？؟") && t.terms.Len() >= minQuestionTerms, MentionsTime: g.MentionsTime || mentionsClockTime(text)}
 }
 
-// prose returns the beginning of a text, without links and usernames.
+// prose truncates text to maxTopicTextBytes and removes URLs and @mentions.
 func prose(text string) string {
 	fields := strings.Fields(strings.ToValidUTF8(text[:min(len(text), maxTopicTextBytes)], ""))
 	return strings.Join(slices.DeleteFunc(fields, func(f string) bool { return f[0] == '@' || strings.Contains(f, "://") }), " ")
@@ -116,13 +120,14 @@ func (t *Topics) topicOf(i int, written string) *topic {
 	return t.byStem[stem]
 }
 
-// Top returns up to n words, the most frequent first, and how many of them each text has.
+// Top returns up to n topic words, most frequent first. having[i] is the number of those words that appear
+// in the i-th text passed to Add.
 func (t *Topics) Top(n int) (words []string, having []int) {
 	having = make([]int, t.texts)
 	all := slices.DeleteFunc(slices.Clone(t.all), func(one *topic) bool { return len(one.in) < minTexts })
 	slices.SortStableFunc(all, func(a, b *topic) int { return len(b.in) - len(a.in) })
 	for i, one := range all {
-		// Pairs of characters that overlap in the same texts are one word: 图书 and 书馆 are 图书馆.
+		// Merge overlapping bigrams that appear in the same texts: 图书 and 书馆 become 图书馆.
 		if first, size := utf8.DecodeRuneInString(one.word); i > 0 && one.unspaced && slices.Equal(one.in, all[i-1].in) {
 			if last := &words[len(words)-1]; strings.HasSuffix(*last, string(first)) && len(*last) < maxTermBytes/2 {
 				*last += one.word[size:]
@@ -140,7 +145,7 @@ func (t *Topics) Top(n int) (words []string, having []int) {
 	return words, having
 }
 
-// mentionsClockTime reports whether a text has a time like 18:30, 7 pm or 3点.
+// mentionsClockTime reports whether text contains a time of day, such as 18:30, 7 pm or 3点.
 func mentionsClockTime(text string) bool {
 	isDigit := func(i int) bool { return i < len(text) && '0' <= text[i] && text[i] <= '9' }
 	for i := range len(text) {

@@ -233,7 +233,7 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 		return key.material, err
 	})
 	if err != nil {
-		return verifiedToken{}, refusal(err)
+		return verifiedToken{}, parserError(err)
 	}
 	expires, refused := tenant.checkTimes(claims, v.now(), v.latest())
 	if refused != nil {
@@ -264,9 +264,9 @@ func (v *Verifier) latest() time.Time {
 	return v.Latest()
 }
 
-// refusal converts a JWT parser error to a client error. The parser's message is never sent or logged,
+// parserError converts a JWT parser error to a client error. The parser's message is never sent or logged,
 // because it may contain parts of the token.
-func refusal(err error) *entity.Error {
+func parserError(err error) *entity.Error {
 	var ours *entity.Error
 	switch {
 	case errors.As(err, &ours):

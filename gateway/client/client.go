@@ -78,9 +78,9 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Msg }
 
-// refusalOf converts a server error. The result is an *Error only if the request is known to have had no
+// serverError converts a server error. The result is an *Error only if the request is known to have had no
 // effect.
-func refusalOf(code uint32, msg string, temporary bool) error {
+func serverError(code uint32, msg string, temporary bool) error {
 	e := parseError(code, msg, temporary)
 	if code == entity.Unknown.Wire() {
 		return fmt.Errorf("%s (%s)", e.Msg, entity.Unknown)

@@ -64,5 +64,5 @@ func Problem(resp *http.Response, body []byte) error {
 	if !ok {
 		return fmt.Errorf("%s (%s)", p.Detail, p.Code)
 	}
-	return refusalOf(code.Wire(), string(body), code.Temporary())
+	return serverError(code.Wire(), string(body), code.Temporary())
 }

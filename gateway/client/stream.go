@@ -104,7 +104,7 @@ func (s *stream) do(ctx context.Context, cmd *protocol.Command) (*protocol.Reply
 		case r == nil:
 			return nil, s.closeReason()
 		case r.Error != nil:
-			return nil, refusalOf(r.Error.Code, r.Error.Message, r.Error.Temporary)
+			return nil, serverError(r.Error.Code, r.Error.Message, r.Error.Temporary)
 		}
 		return r, nil
 	case <-ctx.Done():

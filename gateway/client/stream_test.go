@@ -205,7 +205,7 @@ func TestDial_EndsWithContext(t *testing.T) {
 func TestCall_UnknownOutcomeIsNotARefusal(t *testing.T) {
 	for code, refused := range map[entity.Code]bool{entity.Overloaded: true, entity.Unknown: false} {
 		var e *Error
-		if err := refusalOf(code.Wire(), "a sentence", true); errors.As(err, &e) != refused || !strings.Contains(err.Error(), "a sentence") {
+		if err := serverError(code.Wire(), "a sentence", true); errors.As(err, &e) != refused || !strings.Contains(err.Error(), "a sentence") {
 			t.Errorf("%v is the error %T: %v", code, err, err)
 		}
 	}

@@ -96,7 +96,7 @@ func (w *webSocket) rpc(ctx context.Context, method string, data []byte) ([]byte
 func refusal(err error) error {
 	var refused *centrifuge.Error
 	if errors.As(err, &refused) {
-		return refusalOf(refused.Code, refused.Message, refused.Temporary)
+		return serverError(refused.Code, refused.Message, refused.Temporary)
 	}
 	return err
 }

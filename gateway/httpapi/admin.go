@@ -343,9 +343,9 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	var refused *entity.Error
 	switch {
 	case errors.As(err, &refused):
-		refusal(refused).write(ctx)
+		problemFromError(refused).write(ctx)
 	case err != nil: // Internal errors are safe to show to the operator.
-		refusal(errAdminOperationFailed.With(err)).write(ctx)
+		problemFromError(errAdminOperationFailed.With(err)).write(ctx)
 	default:
 		sendJSON(ctx, page(answer))
 	}

@@ -114,7 +114,7 @@ func (s *Server) addAI(ai AI) {
 func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (any, error)) *problem {
 	if s.aiRequests.open.Add(1) > int64(s.cfg.maxAIRequests()) {
 		s.aiRequests.open.Add(-1)
-		return refusal(errTooManyAIRequests)
+		return problemFromError(errTooManyAIRequests)
 	}
 	ctx, cancel := context.WithCancelCause(s.aiRequests.ctx)
 	es := &eventStream{conn: x.ctx.Conn().(*conn), timeout: s.cfg.WriteTimeout, cancel: cancel, begun: make(chan struct{}), done: make(chan struct{})}
@@ -325,7 +325,7 @@ func aiProblem(err error) *problem {
 		p.param, p.retryAfter, p.final = e.Param, e.RetryAfter, e.Final
 		return p
 	}
-	return refusal(entity.Public(err))
+	return problemFromError(entity.Public(err))
 }
 
 // rewriteForAI replaces the response body set by write with an OpenAI-style error.

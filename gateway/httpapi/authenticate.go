@@ -28,7 +28,7 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		field := x.header("Authorization")
 		if len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
-			p := refusal(auth.ErrTokenRequired)
+			p := problemFromError(auth.ErrTokenRequired)
 			p.challenge = challengeNone
 			return p
 		}
@@ -37,11 +37,11 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 			return s.authenticateKey(x, tenant, hash, next)
 		}
 		if x.ctx.Request.Header.Peek(userHeader) != nil {
-			return refusal(errImpersonationDenied)
+			return problemFromError(errImpersonationDenied)
 		}
 		caller, lease, err := s.tokens.Verify(token)
 		if err != nil {
-			return refusal(err)
+			return problemFromError(err)
 		}
 		x.caller, x.lease = caller, lease
 		return next(x)
@@ -119,9 +119,9 @@ func (s *Server) register(x *exchange) *problem {
 	s.cacheRegistration(x, p)
 	switch {
 	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token, which HTTP signals with 401.
-		return refusal(errTokenOutdated.With(p.Detail))
+		return problemFromError(errTokenOutdated.With(p.Detail))
 	case p != nil && p.Code == entity.Unknown.String(): // The actual request has not started, so it is safe to retry.
-		return refusal(errDeviceCheckTimeout)
+		return problemFromError(errDeviceCheckTimeout)
 	case p != nil:
 		return p
 	}
@@ -129,7 +129,7 @@ func (s *Server) register(x *exchange) *problem {
 		if x.route.method.Always {
 			return nil
 		}
-		return refusal(restricted)
+		return problemFromError(restricted)
 	}
 	until := s.now().Add(registrationTTL).Unix()
 	s.registrations.Update(key, func(r registration) registration {

@@ -109,13 +109,13 @@ func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 }
 
 func largeBody(most int) *problem {
-	p := refusal(errBodyTooLarge.With(most))
+	p := problemFromError(errBodyTooLarge.With(most))
 	p.Limit = most
 	return p
 }
 
 func invalidBody() *problem {
-	p := refusal(errMalformedBody)
+	p := problemFromError(errMalformedBody)
 	p.hangUp = true
 	return p
 }

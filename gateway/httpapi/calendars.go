@@ -55,7 +55,7 @@ func (s *Server) addCalendars(clients func() []Site) {
 func (s *Server) calendarOf(x *exchange, buckets ratelimit.Buckets[calendarClient]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
 	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.lastSegment())
 	owner = ratelimit.AnonymousCaller(address.Owner.Tenant, s.client(x))
-	reply, p := proto.Message(nil), refusal(conversation.ErrCalendarNotFound)
+	reply, p := proto.Message(nil), problemFromError(conversation.ErrCalendarNotFound)
 	if ok && s.policy(owner.Tenant) != nil {
 		reply, p = s.query(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Secret[:]})
 	}
@@ -78,7 +78,7 @@ func (s *Server) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) 
 	}
 	c, refused := s.registry.NewInternalCall(owner, req)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problemFromError(refused)
 	}
 	return s.awaitFor(programs, c, 0)
 }
@@ -96,7 +96,7 @@ func clientOf(clients func() []Site, t entity.Tenant) string {
 
 // tooManyRequests returns a rate limit error with Retry-After set to wait.
 func tooManyRequests(wait time.Duration) *problem {
-	p := refusal(entity.ErrRateLimited)
+	p := problemFromError(entity.ErrRateLimited)
 	p.retryAfter = wait
 	return p
 }
@@ -105,7 +105,7 @@ func tooManyRequests(wait time.Duration) *problem {
 func (s *Server) query(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
 	c, refused := s.registry.NewInternalCall(caller, req)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problemFromError(refused)
 	}
 	return s.await(c, 0)
 }

@@ -21,7 +21,7 @@ func (s *Server) serveCall(x *exchange) *problem {
 	req := x.route.method.New()
 	size, err := in.payload.UnmarshalRequest(x.body, req)
 	if err != nil {
-		return refusal(entity.Public(err))
+		return problemFromError(entity.Public(err))
 	}
 	if p := x.route.applyIdempotencyKey(&x.ctx.Request.Header, req); p != nil {
 		return p
@@ -47,7 +47,7 @@ func (s *Server) run(x *exchange, req proto.Message, size int) (proto.Message, *
 	}
 	c, refused := s.registry.NewCall(x.route.method, x.caller, req)
 	if refused != nil {
-		return nil, refusal(refused)
+		return nil, problemFromError(refused)
 	}
 	// Cancel the call only after it returns or times out. EOF on the connection does not cancel it,
 	// because the client may have half-closed and still expect the response.
@@ -67,11 +67,11 @@ func (s *Server) await(c *entity.Call, size int) (proto.Message, *problem) {
 // awaitFor is like await, but charges the call to user instead of its caller.
 func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *problem) {
 	if refused := s.requests.TakeLookup(c, s.policy(c.Caller.Tenant), s.now); refused != nil {
-		return nil, refusal(refused)
+		return nil, problemFromError(refused)
 	}
 	size += c.Method.ReservedBytes
 	if refused := s.requests.ReserveMemory(user, size); refused != nil {
-		return nil, refusal(refused)
+		return nil, problemFromError(refused)
 	}
 	done := make(chan entity.Result, 1) // Buffered so that the send does not block after a timeout.
 	s.submitter.Submit(c, func(r entity.Result) {
@@ -84,14 +84,14 @@ func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.
 	select {
 	case r := <-done:
 		if r.Err != nil {
-			return nil, refusal(r.Err)
+			return nil, problemFromError(r.Err)
 		}
 		return r.Reply, nil
 	case <-late.C:
 		if c.Method.ReadOnly() {
-			return nil, refusal(errQueryTimeout)
+			return nil, problemFromError(errQueryTimeout)
 		}
-		return nil, refusal(errCommandTimeout)
+		return nil, problemFromError(errCommandTimeout)
 	}
 }
 
@@ -110,5 +110,5 @@ func (r *route) applyIdempotencyKey(h *fasthttp.RequestHeader, req proto.Message
 		m.Set(r.requestID, protoreflect.ValueOfString(key))
 		return nil
 	}
-	return refusal(errIdempotencyKeyMismatch)
+	return problemFromError(errIdempotencyKeyMismatch)
 }

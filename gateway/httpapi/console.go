@@ -94,9 +94,9 @@ func (i *InternalServer) addConsole() error {
 
 // consoleSession is a console sign-in link and, once the link is redeemed, its session.
 type consoleSession struct {
-	operator          string
-	key, cookie, half string // cookie and half are empty until the link is redeemed
-	until             time.Time
+	operator                string
+	key, cookie, pageSecret string // cookie and half are empty until the link is redeemed
+	until                   time.Time
 }
 
 // consoleSessions stores console sessions in memory, so they do not survive a restart.
@@ -147,17 +147,17 @@ func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
 	p := ps.find(func(p *consoleSession) bool { return same(p.key, ctx.Request.Header.Peek(consoleHeader)) })
 	switch {
 	case p == nil:
-		return refusal(errConsoleLinkExpired)
+		return problemFromError(errConsoleLinkExpired)
 	case !isLocal(ctx):
 		p.until = time.Time{}
-		return refusal(errConsoleLinkNotLocal)
+		return problemFromError(errConsoleLinkNotLocal)
 	case p.cookie != "":
 		p.until = time.Time{}
-		return refusal(errConsoleLinkReused)
+		return problemFromError(errConsoleLinkReused)
 	}
-	p.cookie, p.half, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
+	p.cookie, p.pageSecret, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
 	setConsoleCookie(ctx, p.cookie, sessionTTL)
-	sendJSON(ctx, page(map[string]string{"session": p.half}))
+	sendJSON(ctx, page(map[string]string{"session": p.pageSecret}))
 	return nil
 }
 
@@ -168,13 +168,13 @@ func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *problem)
 	if p := ps.session(ctx); p != nil && isLocal(ctx) {
 		return p.operator, nil
 	}
-	return "", refusal(errConsoleSessionRequired.With(sessionTTL.Hours()))
+	return "", problemFromError(errConsoleSessionRequired.With(sessionTTL.Hours()))
 }
 
 func (ps *consoleSessions) session(ctx *fasthttp.RequestCtx) *consoleSession {
 	h := &ctx.Request.Header
 	return ps.find(func(p *consoleSession) bool {
-		return same(p.cookie, h.Cookie(consoleCookie(ctx))) && same(p.half, h.Peek(consoleHeader))
+		return same(p.cookie, h.Cookie(consoleCookie(ctx))) && same(p.pageSecret, h.Peek(consoleHeader))
 	})
 }
 

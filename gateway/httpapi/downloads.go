@@ -38,11 +38,11 @@ func (x *exchange) filePlace() (*pb.FilePlace, *problem) {
 	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq} {
 		var err error
 		if *to, err = strconv.ParseUint(string(query.Peek(name)), 10, 64); err != nil && query.Has(name) {
-			return nil, refusal(entity.ErrFieldInvalid.With(name, "must be a number"))
+			return nil, problemFromError(entity.ErrFieldInvalid.With(name, "must be a number"))
 		}
 	}
 	if place.UserId != "" && !entity.ValidUserID(place.UserId) {
-		return nil, refusal(entity.ErrInvalidUserID.With("user_id"))
+		return nil, problemFromError(entity.ErrInvalidUserID.With("user_id"))
 	}
 	return place, nil
 }
@@ -51,11 +51,11 @@ func (x *exchange) filePlace() (*pb.FilePlace, *problem) {
 func (s *Server) serveDownload(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Original, "medium": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok {
-		return refusal(entity.ErrFieldInvalid.With("size", "must be small or medium"))
+		return problemFromError(entity.ErrFieldInvalid.With("size", "must be small or medium"))
 	}
 	f, err := s.files.Find(x.caller, x.place, size)
 	if err != nil {
-		return fileRefusal(err)
+		return fileProblem(err)
 	}
 	f.ByLink = x.byLink
 	return s.sendFile(x, f, size)
@@ -72,7 +72,7 @@ func (s *Server) sendFile(x *exchange, f *files.File, size files.Size) *problem 
 	} else {
 		body, err := f.Open(from, length, s.stillAllowed(x))
 		if err != nil {
-			return fileRefusal(err)
+			return fileProblem(err)
 		}
 		x.ctx.SetBodyStream(&downloadBody{Download: body, conn: x.ctx.Conn().(*conn)}, int(length))
 	}

@@ -41,9 +41,9 @@ func (x *exchange) lastSegment() string {
 // internalError returns the problem for a request that failed because of a bug.
 func (x *exchange) internalError() *problem {
 	if x.begun {
-		return refusal(errCommandInterrupted)
+		return problemFromError(errCommandInterrupted)
 	}
-	return refusal(entity.ErrInternal)
+	return problemFromError(entity.ErrInternal)
 }
 
 // handlerFunc handles an exchange. It returns a problem to reject the request.
@@ -105,7 +105,7 @@ func setSecurityHeaders(ctx *fasthttp.RequestCtx) {
 func (s *Server) withFramingCheck(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		if fault := framingFault(x.ctx); fault != "" {
-			p := refusal(errAmbiguousHTTPFraming.With(fault))
+			p := problemFromError(errAmbiguousHTTPFraming.With(fault))
 			p.hangUp = true
 			return p
 		}
@@ -164,7 +164,7 @@ func (s *Server) dispatch(x *exchange) *problem {
 		r = s.docsRoute(path)
 	}
 	if r == nil {
-		return refusal(errPathNotFound)
+		return problemFromError(errPathNotFound)
 	}
 	x.route = r
 	method := string(x.ctx.Method())

@@ -81,12 +81,12 @@ func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	}
 	switch taken, slow := e.occupancy(who.Tenant, mine.began); {
 	case e.who[who] != nil:
-		return refusal(errExportDownloadInProgress)
+		return problemFromError(errExportDownloadInProgress)
 	case taken < most || !e.has(who.Tenant):
 	case slow != nil && !again:
 		mine.replaces, slow.replaced = slow, true
 	default:
-		p := refusal(errTooManyExportDownloads)
+		p := problemFromError(errTooManyExportDownloads)
 		p.retryAfter = time.Minute
 		return p
 	}
@@ -159,7 +159,7 @@ func (s *Server) addExport(exporter Exporter) {
 // export streams the caller's data export.
 func (s *Server) export(x *exchange, exporter Exporter) *problem {
 	if x.caller.Key() != "" {
-		return refusal(errExportDownloadDenied)
+		return problemFromError(errExportDownloadDenied)
 	}
 	user := ratelimit.UserOf(x.caller)
 	c := x.ctx.Conn()
@@ -169,7 +169,7 @@ func (s *Server) export(x *exchange, exporter Exporter) *problem {
 	}
 	if err := exporter.Permit(x.caller); err != nil {
 		s.exports.end(user, time.Time{})
-		return refusal(entity.Public(err))
+		return problemFromError(entity.Public(err))
 	}
 	s.exports.makeRoom(mine) // Preempt only after Permit, so that a rejected request cannot abort a download.
 	allowed := s.stillAllowed(x)

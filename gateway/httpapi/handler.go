@@ -36,7 +36,7 @@ type RequestInfo struct {
 // callHandler passes a request to the Handler of its service.
 func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *problem) {
 	if err := x.route.method.CheckCaller(x.caller); err != nil {
-		return nil, refusal(err)
+		return nil, problemFromError(err)
 	}
 	if file, ok := req.(*pb.LinkFileRequest); ok && s.files != nil {
 		return s.link(x, file)
@@ -60,7 +60,7 @@ func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *pr
 	if refused.Code == entity.Internal {
 		s.log.Error("gateway handler failed", "method", x.route.name, "error", err)
 	}
-	return nil, refusal(refused)
+	return nil, problemFromError(refused)
 }
 
 // ServeLocalText serves an auto-refreshing plain text page to browsers on this machine. It requires a
@@ -68,7 +68,7 @@ func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *pr
 func (s *Server) ServeLocalText(path string, text func() string) {
 	s.addRoute(path, "page", func(x *exchange) *problem {
 		if !ratelimit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
-			return refusal(errLocalOnly)
+			return problemFromError(errLocalOnly)
 		}
 		x.ctx.Response.Header.Set("Refresh", "3")
 		x.ctx.SetContentType("text/plain; charset=utf-8")

@@ -159,12 +159,12 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			i.deps.Log.Error("internal handler panicked", "path", path, "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-			refusal(entity.ErrInternal).write(ctx)
+			problemFromError(entity.ErrInternal).write(ctx)
 		}
 	}()
 	setSecurityHeaders(ctx)
 	if fault := framingFault(ctx); fault != "" {
-		p := refusal(errAmbiguousHTTPFraming.With(fault))
+		p := problemFromError(errAmbiguousHTTPFraming.With(fault))
 		p.hangUp = true
 		p.write(ctx)
 		return
@@ -178,9 +178,9 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	refused, operator := i.refuseCrossSite(ctx), func() string { return operatorOf(ctx) }
 	switch {
 	case proven && isConsole(path): // A page served through the socket would have full operator access.
-		refused = refusal(errConsoleNotOnSocket)
+		refused = problemFromError(errConsoleNotOnSocket)
 	case proven && i.wrongPort(ctx):
-		refused = refusal(errOperatorSocketMismatch)
+		refused = problemFromError(errOperatorSocketMismatch)
 	case refused == nil && proven:
 		refused = i.refuseOtherDataDir(ctx)
 	case refused != nil:
@@ -199,7 +199,7 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		refusal(errOperatorPathNotFound).write(ctx)
+		problemFromError(errOperatorPathNotFound).write(ctx)
 	case !ctx.IsGet() && !ctx.IsHead():
 		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("GET"))
 		p.allow = "GET, HEAD"

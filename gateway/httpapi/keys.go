@@ -24,15 +24,15 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 	user, scope := "", m.AsTenant
 	if len(named) > 0 { // Reject an empty header, so that a client bug cannot act as the tenant.
 		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
-			return refusal(entity.ErrInvalidUserID.With(userHeader))
+			return problemFromError(entity.ErrInvalidUserID.With(userHeader))
 		}
 	}
 	x.caller = entity.KeyCaller(t, key.Name, user)
 	if err := m.CheckCaller(x.caller); err != nil {
-		return refusal(err)
+		return problemFromError(err)
 	}
 	if !slices.Contains(key.Scopes, scope) {
-		return refusal(errInsufficientScope.With(ScopeName(scope)))
+		return problemFromError(errInsufficientScope.With(ScopeName(scope)))
 	}
 	x.scopes = key.Scopes
 	x.allowed = func() *problem {
@@ -45,7 +45,7 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 // serverKey looks up a key and checks its IP allowlist. Keys are not cached, so revocation takes effect
 // immediately.
 func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *problem) {
-	unknown := refusal(errServerKeyInvalid)
+	unknown := problemFromError(errServerKeyInvalid)
 	t, ok := s.tenant(tenant)
 	if !ok {
 		return 0, nil, unknown
@@ -60,7 +60,7 @@ func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tena
 		return 0, nil, unknown
 	}
 	if networks, err := ratelimit.ParseProxies(found[0].Networks); err != nil || len(networks) > 0 && !networks.Trust(from) {
-		return 0, nil, refusal(errServerKeyAddressDenied)
+		return 0, nil, problemFromError(errServerKeyAddressDenied)
 	}
 	return t, found[0], nil
 }
@@ -75,7 +75,7 @@ func (s *Server) recordImpersonation(x *exchange) *problem {
 	m := x.route.method
 	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
-		return refusal(restricted)
+		return problemFromError(restricted)
 	}
 	return p
 }

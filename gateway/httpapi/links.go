@@ -73,7 +73,7 @@ func (s *Server) unseal(sealed []byte, ref string) ([]byte, error) {
 // link implements Files.Link.
 func (s *Server) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *problem) {
 	if _, err := s.files.Find(x.caller, req.File, files.Original); err != nil {
-		return nil, fileRefusal(err)
+		return nil, fileProblem(err)
 	}
 	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: x.header(fasthttp.HeaderAuthorization), User: x.header(userHeader)}, req.File)}, nil
 }
@@ -108,7 +108,7 @@ func (s *Server) withFileLink(next handlerFunc) handlerFunc {
 			text, err = s.unseal(text, x.place.Ref)
 		}
 		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
-			return refusal(errFileLinkExpired)
+			return problemFromError(errFileLinkExpired)
 		}
 		if l.Owner != nil {
 			x.caller = *l.Owner

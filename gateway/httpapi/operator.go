@@ -184,9 +184,9 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *pr
 		if i.hasMetricsToken(ctx) {
 			return nil
 		}
-		p = refusal(errMetricsTokenRequired.With(i.deps.Socket))
+		p = problemFromError(errMetricsTokenRequired.With(i.deps.Socket))
 	default:
-		p = refusal(errOperatorSocketRequired.With(i.deps.Socket, path))
+		p = problemFromError(errOperatorSocketRequired.With(i.deps.Socket, path))
 	}
 	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
@@ -221,9 +221,9 @@ func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
 		slices.ContainsFunc(append([]string{"localhost"}, i.deps.Names...), func(own string) bool { return strings.EqualFold(own, name) })
 	switch {
 	case !named:
-		return refusal(errHostNotAllowed.With(name))
+		return problemFromError(errHostNotAllowed.With(name))
 	case origin != "" && !strings.EqualFold(origin, "http://"+host), site != "" && site != "none" && site != "same-origin":
-		return refusal(errCrossSiteRequest)
+		return problemFromError(errCrossSiteRequest)
 	}
 	return nil
 }

@@ -35,8 +35,8 @@ type problem struct {
 	hangUp     bool   // close the connection: the data after the request cannot be trusted
 }
 
-// refusal returns the problem for an entity.Error.
-func refusal(e *entity.Error) *problem {
+// problemFromError returns the problem for an entity.Error.
+func problemFromError(e *entity.Error) *problem {
 	p := newProblem(e.Code.HTTP(), e)
 	if e.Code == entity.Exhausted || e.Code == entity.Overloaded || e.Code == entity.Unknown {
 		p.retryAfter = retryAfter

@@ -17,7 +17,7 @@ func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 		}
 		address := ratelimit.AddressOf(s.client(x))
 		if !c.listener.addresses.Take(address) {
-			p := refusal(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
+			p := problemFromError(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
 			p.Limit = s.cfg.MaxConnsPerIP
 			return p
 		}

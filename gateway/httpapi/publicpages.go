@@ -147,7 +147,7 @@ func (s *Server) servePublicPage(x *exchange, pageReq *publicpages.Request) *pro
 	pageReq.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
 		c, refused := s.registry.NewInternalCall(x.caller, req)
 		if refused != nil {
-			failed = refusal(refused)
+			failed = problemFromError(refused)
 			return nil, refused
 		}
 		if reply, failed = s.await(c, 0); failed == nil {
@@ -182,14 +182,14 @@ func (s *Server) servePublicPage(x *exchange, pageReq *publicpages.Request) *pro
 func (s *Server) servePublicImage(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok || s.files == nil {
-		return refusal(errPublicPageNotFound)
+		return problemFromError(errPublicPageNotFound)
 	}
 	f, err := s.files.Find(x.caller, x.place, size)
 	switch {
 	case err != nil:
-		return fileRefusal(err)
+		return fileProblem(err)
 	case f.Kind != pb.FileMetadata_IMAGE || f.Bytes > maxPublicImageBytes:
-		return refusal(errPublicPageNotFound)
+		return problemFromError(errPublicPageNotFound)
 	case x.unchanged(x.fileETag(size)):
 		return nil
 	}

@@ -13,14 +13,14 @@ func (s *Server) withRateLimit(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		p := s.policy(x.caller.Tenant)
 		if p == nil {
-			return refusal(auth.ErrTokenTenantUnknown)
+			return problemFromError(auth.ErrTokenTenantUnknown)
 		}
 		wait := s.take(x, p)
 		if wait == 0 {
 			return next(x)
 		}
 		most := ratelimit.PerMinute(ratelimit.UserOf(x.caller), p)
-		refusal := refusal(errHTTPRateLimited.With(most))
+		refusal := problemFromError(errHTTPRateLimited.With(most))
 		refusal.Limit, refusal.retryAfter = most, wait
 		return refusal
 	}

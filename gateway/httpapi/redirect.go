@@ -13,7 +13,7 @@ func (s *Server) Redirect(path string, to func() (string, error)) {
 		there, err := to()
 		if err != nil {
 			s.log.Warn("cannot determine redirect target", "error", err)
-			return refusal(entity.ErrInternal)
+			return problemFromError(entity.ErrInternal)
 		}
 		x.ctx.Response.Header.Set(fasthttp.HeaderLocation, there)
 		x.ctx.Response.Header.Set("Referrer-Policy", "no-referrer")

@@ -163,7 +163,7 @@ func (s *Server) serveMalformed(ctx *fasthttp.RequestCtx, err error) {
 		p = newProblem(fasthttp.StatusRequestHeaderFieldsTooLarge, errHeadersTooLarge.With(s.cfg.MaxHeaderBytes))
 		p.Limit = s.cfg.MaxHeaderBytes
 	default:
-		p = refusal(errMalformedHTTP)
+		p = problemFromError(errMalformedHTTP)
 	}
 	p.hangUp = p.Status != fasthttp.StatusRequestTimeout // After a timeout there is nothing to drain.
 	x := &exchange{ctx: ctx, route: s.notFound}

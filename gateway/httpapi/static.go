@@ -117,7 +117,7 @@ func serveLazily(files fs.FS, name string) func(*exchange) *problem {
 	return func(x *exchange) *problem {
 		f, err := load()
 		if err != nil {
-			return refusal(entity.ErrInternal)
+			return problemFromError(entity.ErrInternal)
 		}
 		return f.serve(x)
 	}

@@ -73,7 +73,7 @@ func (s *Server) createUpload(x *exchange) *problem {
 	}
 	begun, err := s.files.Begin(x.caller, req)
 	if err != nil {
-		return fileRefusal(err)
+		return fileProblem(err)
 	}
 	x.ctx.Response.Header.Set(fasthttp.HeaderLocation, uploadsPath+"/"+begun.Ref)
 	x.setUploadHeaders(files.Upload{Length: req.Bytes, Until: time.UnixMilli(begun.Until)})
@@ -92,7 +92,7 @@ func (s *Server) createUpload(x *exchange) *problem {
 func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
 	length, err := strconv.ParseUint(cmp.Or(x.header("Upload-Length"), x.header(fasthttp.HeaderContentLength)), 10, 63)
 	if err != nil || x.header("Upload-Defer-Length") != "" {
-		return nil, refusal(errInvalidHeader.With("Upload-Length", "must be the file's size in bytes"))
+		return nil, problemFromError(errInvalidHeader.With("Upload-Length", "must be the file's size in bytes"))
 	}
 	meta := map[string]string{}
 	for key, value := range x.ctx.QueryArgs().All() {
@@ -102,7 +102,7 @@ func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
 		key, encoded, _ := strings.Cut(strings.TrimSpace(pair), " ")
 		value, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
-			return nil, refusal(errInvalidHeader.With("Upload-Metadata", "must contain pairs of a key and a base64 value"))
+			return nil, problemFromError(errInvalidHeader.With("Upload-Metadata", "must contain pairs of a key and a base64 value"))
 		}
 		meta[key] = string(value)
 	}
@@ -125,7 +125,7 @@ func (s *Server) upload(x *exchange) *problem {
 	case fasthttp.MethodHead:
 		u, err := s.files.Resume(x.caller, ref)
 		if err != nil {
-			return fileRefusal(err)
+			return fileProblem(err)
 		}
 		x.setUploadHeaders(u)
 		x.ctx.SetStatusCode(fasthttp.StatusOK)
@@ -136,14 +136,14 @@ func (s *Server) upload(x *exchange) *problem {
 	case fasthttp.MethodPatch:
 		offset, err := strconv.ParseUint(x.header("Upload-Offset"), 10, 63)
 		if err != nil {
-			return refusal(errInvalidHeader.With("Upload-Offset", "must be the byte offset of this chunk"))
+			return problemFromError(errInvalidHeader.With("Upload-Offset", "must be the byte offset of this chunk"))
 		}
 		if string(x.ctx.Request.Header.ContentType()) != tusType {
 			return newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With(tusType))
 		}
 		return s.writeUpload(x, ref, files.Chunk{Offset: offset})
 	}
-	return refusal(errInvalidHeader.With("X-HTTP-Method-Override", "must be HEAD, PATCH or DELETE"))
+	return problemFromError(errInvalidHeader.With("X-HTTP-Method-Override", "must be HEAD, PATCH or DELETE"))
 }
 
 // writeUpload appends the request body to an upload.
@@ -162,7 +162,7 @@ func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *proble
 	}
 	x.began = time.Now()
 	if err != nil {
-		return fileRefusal(err)
+		return fileProblem(err)
 	}
 	x.setUploadHeaders(u)
 	return nil
@@ -179,7 +179,7 @@ func (x *exchange) checksum(piece *files.Chunk) *problem {
 	case algorithm == "sha256" && err == nil:
 		piece.Hash = sha256.New()
 	default:
-		return refusal(errInvalidHeader.With("Upload-Checksum", "must be sha1 or sha256, followed by a base64 checksum"))
+		return problemFromError(errInvalidHeader.With("Upload-Checksum", "must be sha1 or sha256, followed by a base64 checksum"))
 	}
 	return nil
 }
@@ -194,9 +194,9 @@ func (x *exchange) setUploadHeaders(u files.Upload) {
 	}
 }
 
-// fileRefusal converts a files.Service error to a problem.
-func fileRefusal(err error) *problem {
-	p := refusal(entity.Public(err))
+// fileProblem converts a files.Service error to a problem.
+func fileProblem(err error) *problem {
+	p := problemFromError(entity.Public(err))
 	switch {
 	case errors.Is(err, files.ErrLocked):
 		p.Status = fasthttp.StatusLocked

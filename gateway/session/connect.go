@@ -23,7 +23,7 @@ import (
 //     the user has an unmet requirement.
 //   - onRegistered adds the session to the hub, so that it sees every new event. It then reads the
 //     positions of the channels to recover and of the user's most recent conversations.
-//   - onWelcome replies with each channel's position. Events that arrived in the meantime only advanced
+//   - onInitialPositions replies with each channel's position. Events that arrived in the meantime only advanced
 //     the heads, and are replayed like any other missed events.
 
 // connectAttempt is the state of a connect command in progress.
@@ -203,7 +203,7 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 	if tooMany != nil {
 		tooMany.Disconnect(TooManySessions)
 	}
-	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onWelcome)
+	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onInitialPositions)
 }
 
 // clientPositions returns the last seq that the client claims to have received in each log.
@@ -229,8 +229,8 @@ func (a *connectAttempt) joinHub() (tooMany *Session, came, ok bool) {
 	return tooMany, came, true
 }
 
-// onWelcome replies to the connect command after the positions were read.
-func (a *connectAttempt) onWelcome(w entity.InitialPositions) {
+// onInitialPositions replies to the connect command after the positions were read.
+func (a *connectAttempt) onInitialPositions(w entity.InitialPositions) {
 	defer a.hub.flush()
 	defer a.recoverPanic()
 	for _, p := range w.Positions {

@@ -80,9 +80,9 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 		return nil, fmt.Errorf("read the server's response: %w", err)
 	}
 	if resp.StatusCode == http.StatusMisdirectedRequest {
-		return nil, fmt.Errorf("%w: %w", errWrongServer, refusal(client.Problem(resp, text)))
+		return nil, fmt.Errorf("%w: %w", errWrongServer, wrapServerError(client.Problem(resp, text)))
 	}
-	return nil, refusal(client.Problem(resp, text))
+	return nil, wrapServerError(client.Problem(resp, text))
 }
 
 var errWrongServer = errors.New("wrong server")

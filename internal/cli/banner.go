@@ -16,8 +16,8 @@ import (
 	"kith/internal/service/signin"
 )
 
-// people are the demo users for trying out a new server.
-var people = []string{"ann", "bob", "cat"}
+// demoUsers are the demo users for trying out a new server.
+var demoUsers = []string{"ann", "bob", "cat"}
 
 // banner holds the addresses that a node prints when it is ready.
 type banner struct {
@@ -44,7 +44,7 @@ func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	if c.JSON {
 		return json.NewEncoder(out).Encode(w)
 	}
-	links := signInLinks(n, out, people...)
+	links := signInLinks(n, out, demoUsers...)
 	if links == "" {
 		hints := c.signInHint(n.Config)
 		if n.Config.Mailbox != nil {

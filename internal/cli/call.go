@@ -73,7 +73,7 @@ func (c *CallCmd) Execute(in io.Reader, out io.Writer) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("no response to %s within %v; the call may still have succeeded", c.Method, c.Timeout)
 	case err != nil:
-		return refusal(err)
+		return wrapServerError(err)
 	case c.JSON:
 		_, err := fmt.Fprintf(out, "%s\n", strings.TrimSpace(string(reply)))
 		return err
@@ -127,7 +127,7 @@ func (c *CallCmd) list(out io.Writer, all httpapi.MethodList) error {
 	if c.JSON {
 		return printJSON(out, all)
 	}
-	p := colours(out)
+	p := paletteFor(out)
 	var b strings.Builder
 	for _, m := range found {
 		if c.Method == "" {

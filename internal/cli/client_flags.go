@@ -132,9 +132,9 @@ func (e codedError) Unwrap() error { return e.error }
 // usage returns an error that exits with exitUsage.
 func usage(sentence string) error { return codedError{errors.New(sentence), exitUsage} }
 
-// refusal prefixes a server error with the name of its code and assigns exitRefused, so that scripts can
+// wrapServerError prefixes a server error with the name of its code and assigns exitRefused, so that scripts can
 // distinguish it from a connection error. Other errors are returned unchanged.
-func refusal(err error) error {
+func wrapServerError(err error) error {
 	var refused *client.Error
 	if !errors.As(err, &refused) {
 		return err

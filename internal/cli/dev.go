@@ -192,7 +192,7 @@ func (c *DevCmd) replay(ctx context.Context, n *server.Node) error {
 		err := replay.Run(ctx, replay.Config{
 			URL:   n.WebSocketURL(),
 			Token: townTokens(n),
-			Logs:  logs[:min(c.Days, len(logs))], Pace: c.Pace, Visitors: people, Seed: rng.Uint64(),
+			Logs:  logs[:min(c.Days, len(logs))], Pace: c.Pace, Visitors: demoUsers, Seed: rng.Uint64(),
 			Say: func(sentence string) { fmt.Println(" ", sentence) },
 		})
 		if err != nil {

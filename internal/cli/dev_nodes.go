@@ -233,7 +233,7 @@ func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 }
 
 func (d *devCluster) statusTable(s cluster.Status) string {
-	p, text := colours(d.out), "\n"
+	p, text := paletteFor(d.out), "\n"
 	for i := range devNodes {
 		n, state, colour, more := d.node(i), "follower", green, ""
 		switch {

@@ -61,7 +61,7 @@ func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, err
 // signInLinks registers and returns the demo users' sign-in links. The proxy serves them, so they survive
 // node restarts.
 func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines string) {
-	for _, user := range people {
+	for _, user := range demoUsers {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
 		front.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
 			token, err := (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: "24h"}).issue(d.cfg, time.Now())

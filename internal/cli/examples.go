@@ -38,9 +38,9 @@ func (c *ExamplesCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ExamplesCmd) Execute(out io.Writer) error {
-	ann := ClientFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
+	ann := ClientFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: demoUsers[0], Device: "examples"}
 	bob := ann
-	bob.As = people[1]
+	bob.As = demoUsers[1]
 	tokens := map[string]string{}
 	for _, who := range []ClientFlags{ann, bob} {
 		token, err := who.token()
@@ -57,7 +57,7 @@ func (c *ExamplesCmd) Execute(out io.Writer) error {
 	defer cancel()
 	reply, err := ann.call(ctx, "Directs.Open", fmt.Appendf(nil, `{"user_id":%q,"request_id":"examples"}`, bob.As))
 	if err != nil {
-		return fmt.Errorf("open a conversation between %s and %s: %w", ann.As, bob.As, refusal(err))
+		return fmt.Errorf("open a conversation between %s and %s: %w", ann.As, bob.As, wrapServerError(err))
 	}
 	var direct struct {
 		ID uint64 `json:"conversation_id"`

@@ -57,7 +57,7 @@ func (c *FeedCmd) Run() error {
 		return errors.Join(err, file.Close())
 	}
 	f.strange, err = irc.Read(file, f.line)
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errLimitReached) {
 		err = nil
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
@@ -76,8 +76,8 @@ const (
 	feedPage = 100
 )
 
-// errEnough stops the replay when --limit is reached.
-var errEnough = errors.New("enough")
+// errLimitReached stops the replay when --limit is reached.
+var errLimitReached = errors.New("enough")
 
 // logReplay is one replay of an IRC log into a group.
 type logReplay struct {
@@ -157,7 +157,7 @@ func (r *logReplay) line(l irc.Line) error {
 	r.sent = append(r.sent, l)
 	r.progress(false)
 	if r.cmd.Limit > 0 && len(r.sent) >= r.cmd.Limit {
-		return errEnough
+		return errLimitReached
 	}
 	return nil
 }

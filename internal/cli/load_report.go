@@ -58,7 +58,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	report, err := once(ctx, out, plan, judged)
 	switch {
 	case report != nil:
-		return errors.Join(err, report.WriteTable(out, isColourful(out)), c.write(report))
+		return errors.Join(err, report.WriteTable(out, useColor(out)), c.write(report))
 	case err == nil || ExitCode(err) == exitUsage:
 		return err
 	}

@@ -51,7 +51,7 @@ func (c *LoadShowCmd) Run() error {
 		return err
 	}
 	fmt.Fprintln(out, "kith load", r.Load)
-	return errors.Join(r.WriteTable(out, isColourful(out)), c.write(r))
+	return errors.Join(r.WriteTable(out, useColor(out)), c.write(r))
 }
 
 // LoadDiffCmd compares two saved results.
@@ -87,7 +87,7 @@ func (c *LoadDiffCmd) Run() error {
 		return err
 	}
 	d := result.Compare(c.A, a, c.B, b)
-	return errors.Join(d.WriteTable(out, isColourful(out)), writeResult(c.HTML, func(out io.Writer) error { return htmlreport.WriteDiff(out, d) }))
+	return errors.Join(d.WriteTable(out, useColor(out)), writeResult(c.HTML, func(out io.Writer) error { return htmlreport.WriteDiff(out, d) }))
 }
 
 // prepareResults checks, before a long run starts, that the output files are writable and do not overwrite
@@ -155,7 +155,7 @@ func writeResult(file string, write func(io.Writer) error) error {
 	return nil
 }
 
-func isColourful(f *os.File) bool { return isTerminal(f) && os.Getenv("NO_COLOR") == "" }
+func useColor(f *os.File) bool { return isTerminal(f) && os.Getenv("NO_COLOR") == "" }
 
 // AfterApply is a kong hook that records the test's flags, including defaults, for the result file. New
 // flags are therefore recorded automatically.

@@ -71,7 +71,7 @@ damaged block may have changed, which can be most of the store if the block is r
 versions of those rows instead. This can leave rows inconsistent and bring back deleted messages, including
 messages of users erased since the last purge.
 
-` + undone
+` + rollbackWarning
 }
 
 // Run implements `kith restore`.
@@ -154,7 +154,7 @@ func (c *RestoreCmd) restore(src string, out, terminal io.Writer) error {
 	if c.JSON {
 		return printJSON(out, restoreReport{From: c.Src, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects})
 	}
-	note := undone
+	note := rollbackWarning
 	if c.Rehearsal {
 		note = datadir.RehearsalNote
 	}
@@ -190,8 +190,8 @@ func (c *RestoreCmd) howToStart(objects httpapi.BackupFiles) (text string) {
 	return text
 }
 
-// undone warns about the security-relevant changes that a restore rolls back.
-const undone = `A restore rolls back all changes made after the backup, except erasures. Signed-out devices are signed in again,
+// rollbackWarning warns about the security-relevant changes that a restore rolls back.
+const rollbackWarning = `A restore rolls back all changes made after the backup, except erasures. Signed-out devices are signed in again,
 old passwords and revoked server keys work again, and newer account deletion requests are lost.
 Notify your users and review kith key list.`
 

@@ -74,7 +74,7 @@ func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	t := tailPrinter{out: out, colours: colours(out), conversation: conversation, plain: c.JSON, stop: cancel}
+	t := tailPrinter{out: out, colours: paletteFor(out), conversation: conversation, plain: c.JSON, stop: cancel}
 	err = client.Follow(ctx, client.FollowConfig{
 		URL: u.String(), Token: c.token, Channel: channel, Since: c.Since,
 		Event: func(_ uint64, event []byte) { t.print(event) }, Signal: t.signal,
@@ -83,7 +83,7 @@ func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	if t.broken != nil && !errors.Is(t.broken, syscall.EPIPE) { // EPIPE is normal when piping to head.
 		return t.broken
 	}
-	return refusal(err)
+	return wrapServerError(err)
 }
 
 // channel returns the name of the log's channel.

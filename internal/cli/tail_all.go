@@ -29,7 +29,7 @@ const (
 func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 	admin := AdminFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr}
 	req := httpapi.TailRequest{Who: rand.Text(), Tenant: c.Tenant, Reason: c.Content, Sudo: os.Getenv("SUDO_USER")}
-	w := tailAllPrinter{out: out, colours: colours(out), json: c.JSON}
+	w := tailAllPrinter{out: out, colours: paletteFor(out), json: c.JSON}
 	note := func(sentence string) { fmt.Fprintln(notes, "kith:", sentence) }
 	for lost := false; ; {
 		var news httpapi.TailResult

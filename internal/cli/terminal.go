@@ -24,9 +24,9 @@ func onTerminal(out io.Writer) bool {
 // A palette applies ANSI colors if they are enabled.
 type palette struct{ on bool }
 
-// colours returns the palette for out. Color is enabled only on a capable terminal, and only if NO_COLOR
+// paletteFor returns the palette for out. Color is enabled only on a capable terminal, and only if NO_COLOR
 // is unset (see no-color.org).
-func colours(out io.Writer) palette {
+func paletteFor(out io.Writer) palette {
 	return palette{onTerminal(out) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"}
 }
 
@@ -62,7 +62,7 @@ func printPretty(out io.Writer, text []byte) error {
 		return fmt.Errorf("the response is not valid JSON: %w", err)
 	}
 	b.WriteByte('\n')
-	_, err := out.Write(colours(out).json(b.Bytes()))
+	_, err := out.Write(paletteFor(out).json(b.Bytes()))
 	return err
 }
 

@@ -22,7 +22,7 @@ func TestTerminal_ColoursJSONWithoutChangingIt(t *testing.T) {
 	if plain = strings.ReplaceAll(plain, "\x1b[0m", ""); plain != text {
 		t.Errorf("without colours it is %q, want %q", plain, text)
 	}
-	if colours(&bytes.Buffer{}).on {
+	if paletteFor(&bytes.Buffer{}).on {
 		t.Error("what is no terminal has colours")
 	}
 }

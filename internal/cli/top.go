@@ -77,9 +77,9 @@ func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 		case c.JSON:
 			err = printJSON(out, o)
 		case screen:
-			_, err = fmt.Fprint(out, clearScreen+fitToTerminal(topText(o, earlier, colours(out))))
+			_, err = fmt.Fprint(out, clearScreen+fitToTerminal(topText(o, earlier, paletteFor(out))))
 		default:
-			_, err = fmt.Fprint(out, topText(o, nil, colours(out)))
+			_, err = fmt.Fprint(out, topText(o, nil, paletteFor(out)))
 		}
 		if err != nil || c.Once {
 			return err

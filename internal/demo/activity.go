@@ -23,8 +23,8 @@ const (
 	// lively is how long visitors can be idle before the town slows down. Idle visitors may still be
 	// reading.
 	lively = 5 * time.Minute
-	// sayAgain is the delay before a conversation that has run out of lines replays them.
-	sayAgain = 24 * time.Hour
+	// replayDelay is the delay before a conversation that has run out of lines replays them.
+	replayDelay = 24 * time.Hour
 )
 
 // watch checks whether visitors are connected. If there are none, the town sleeps: all
@@ -125,7 +125,7 @@ func (t *Town) startScene(ctx context.Context) error {
 		if c.Chat == nil || c.id == 0 || t.since(c.visited) < leaveAlone {
 			continue
 		}
-		if c.next == len(c.Lines) && time.Since(c.last) > sayAgain {
+		if c.next == len(c.Lines) && time.Since(c.last) > replayDelay {
 			c.next = c.Later
 		}
 		for _, l := range c.Lines[c.next:] {

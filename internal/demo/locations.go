@@ -23,8 +23,8 @@ const (
 	// moveEvery and encounterEvery are the intervals, in server time, between resident moves and between
 	// staged encounters.
 	moveEvery, encounterEvery = 15 * time.Minute, time.Hour
-	// besideMe is the Bluetooth signal strength of a phone at the same table, in dBm.
-	besideMe = -60
+	// sameTableSignal is the Bluetooth signal strength of a phone at the same table, in dBm.
+	sameTableSignal = -60
 )
 
 // onServer converts a duration on the server's clock to a delay for Town.after.
@@ -166,8 +166,8 @@ func exchangeSightings(table []*resident, now time.Time) error {
 	for _, at := range []time.Time{now.Add(-phone.MinContactTime), now} {
 		for i, a := range table {
 			for _, b := range table[:i] {
-				radio := phone.SimulatedRadio(&b.Phone, phone.Sighting{Address: a.ID, Signal: besideMe, At: at})
-				if err := a.Discover(phone.Sighting{Address: b.ID, Signal: besideMe, At: at}, radio); err != nil {
+				radio := phone.SimulatedRadio(&b.Phone, phone.Sighting{Address: a.ID, Signal: sameTableSignal, At: at})
+				if err := a.Discover(phone.Sighting{Address: b.ID, Signal: sameTableSignal, At: at}, radio); err != nil {
 					return fmt.Errorf("simulate encounter between %s and %s: %w", a.ID, b.ID, err)
 				}
 			}

@@ -18,8 +18,8 @@ type visitorMessage struct {
 	event        *pb.Event
 }
 
-// maxHeard is the capacity of Town.inbox. Messages that do not fit are dropped.
-const maxHeard = 256
+// inboxSize is the capacity of Town.inbox. Messages that do not fit are dropped.
+const inboxSize = 256
 
 // listen queues messages from visitors in t.inbox. It runs on the connection's goroutine.
 func (t *Town) listen(p *resident, channel string, e *pb.Event) {

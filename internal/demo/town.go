@@ -94,7 +94,7 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	}
 	t := &Town{
 		Config: cfg, rng: rand.New(rand.NewPCG(rand.Uint64(), 0)), people: map[string]*resident{},
-		inbox: make(chan visitorMessage, maxHeard), said: map[string]int{},
+		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{},
 	}
 	for _, p := range cfg.Script.People {
 		t.people[p.ID] = &resident{Person: p}

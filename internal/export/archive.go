@@ -83,15 +83,15 @@ type writer struct {
 	own      int                   // number of files that the user uploaded
 }
 
-// tracesPage is the number of the user's rows scanned per batch to find related entities.
-const tracesPage = 1000
+// relatedBatchSize is the number of the user's rows scanned per batch to find related entities.
+const relatedBatchSize = 1000
 
 // writeOtherEntities exports the user's data from conversations and other related entities.
 func (w *writer) writeOtherEntities() error {
 	done := map[entity.Ref]bool{}
 	for last, more := []byte(nil), true; more; {
 		var places []entity.Ref
-		err := w.Source(func(v *entity.View) { places, last = v.RelatedEntities(w.Who.User, last, tracesPage) })
+		err := w.Source(func(v *entity.View) { places, last = v.RelatedEntities(w.Who.User, last, relatedBatchSize) })
 		if err != nil {
 			return err
 		}

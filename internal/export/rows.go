@@ -127,10 +127,10 @@ func (w *writer) keyValue(p entity.KeyPart) string {
 	return p.Value
 }
 
-// saysMuch reports whether a field is worth showing in the HTML. It excludes bytes and unsigned integers,
+// isHumanReadable reports whether a field is worth showing in the HTML. It excludes bytes and unsigned integers,
 // which hold positions, counters and entity IDs. Repeated uint32 fields are shown because they hold poll
 // choices.
-func saysMuch(f protoreflect.FieldDescriptor) bool {
+func isHumanReadable(f protoreflect.FieldDescriptor) bool {
 	switch f.Kind() {
 	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind, protoreflect.BytesKind:
 		return false
@@ -145,7 +145,7 @@ func (pg *pager) fields(m protoreflect.Message) {
 	all := m.Descriptor().Fields()
 	for i := range all.Len() {
 		f := all.Get(i)
-		if !m.Has(f) || !saysMuch(f) {
+		if !m.Has(f) || !isHumanReadable(f) {
 			continue
 		}
 		values := []protoreflect.Value{m.Get(f)}

@@ -65,7 +65,7 @@ func TestTranslations_AreComplete(t *testing.T) {
 func collect(d protoreflect.MessageDescriptor, words map[string]bool) {
 	for i := range d.Fields().Len() {
 		f := d.Fields().Get(i)
-		if !saysMuch(f) || proto.GetExtension(f.Options(), pb.E_Withheld).(bool) {
+		if !isHumanReadable(f) || proto.GetExtension(f.Options(), pb.E_Withheld).(bool) {
 			continue
 		}
 		if isContent(f) {

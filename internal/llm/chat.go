@@ -17,30 +17,31 @@ import (
 	"kith/actors/entity"
 )
 
-// A Message is one turn of a chat, as the API spells it.
+// A Message is one turn of a chat, in the format of the OpenAI Chat Completions API.
 type Message struct {
 	Role       string     `json:"role"` // system, user, assistant or tool
 	Content    string     `json:"content"`
-	ToolCalls  []ToolCall `json:"tool_calls,omitempty"`   // of an assistant
-	ToolCallID string     `json:"tool_call_id,omitempty"` // of a tool: the call that this answers
+	ToolCalls  []ToolCall `json:"tool_calls,omitempty"`   // only in assistant messages
+	ToolCallID string     `json:"tool_call_id,omitempty"` // in tool messages, the call that produced this result
 }
 
-// A ToolCall is a model's wish that a function be called.
+// A ToolCall is a model's request to call a function.
 type ToolCall struct {
 	ID       string       `json:"id"`
-	Type     string       `json:"type"` // function
+	Type     string       `json:"type"` // always "function"
 	Function FunctionCall `json:"function"`
 }
 
-// A FunctionCall names a function. Its arguments should be JSON, but a model may write anything.
+// A FunctionCall contains the function name and arguments of a ToolCall. Arguments should be JSON, but it
+// is unvalidated model output.
 type FunctionCall struct {
 	Name      string `json:"name"`
 	Arguments string `json:"arguments"`
 }
 
-// A Tool is a function that a model may ask for.
+// A Tool is a function that the model can call.
 type Tool struct {
-	Type     string   `json:"type"` // function
+	Type     string   `json:"type"` // always "function"
 	Function Function `json:"function"`
 }
 
@@ -52,7 +53,8 @@ type Function struct {
 	Strict      *bool           `json:"strict,omitempty"`
 }
 
-// A Request is a question with all that the model gets to know. Nothing else leaves, but the model's name and the key.
+// A Request is a chat completion request. The provider receives no other data, except the model name and
+// the API key.
 type Request struct {
 	Messages  []Message `json:"messages"`
 	MaxTokens int       `json:"max_tokens,omitempty"`
@@ -69,11 +71,12 @@ type Request struct {
 	Stop              []string        `json:"stop,omitempty"`
 }
 
-// A Result is what is known of an answer besides its text.
+// A Result contains the metadata and tool calls of a chat completion.
 type Result struct {
 	// Finish is stop, length, tool_calls or content_filter. It is empty if there is an error.
 	Finish string
-	// The tokens are those that the server has counted. If it has not, or the answer was cut off, they are estimated.
+	// PromptTokens and CompletionTokens are the usage reported by the provider. They are estimates if the
+	// provider reported none, or if the response was interrupted.
 	PromptTokens, CompletionTokens int
 	ToolCalls                      []ToolCall
 }
@@ -87,29 +90,29 @@ const (
 )
 
 const (
-	// maxToolCalls bounds the calls of tools in one answer.
+	// maxToolCalls limits the number of tool calls in one response.
 	maxToolCalls = 32
-	// minEventBytes is the limit of one event of a stream, unless a whole answer needs more: JSON can make
-	// escapedBytes of one byte of text.
+	// minEventBytes is the lowest size limit for a server-sent event (see Limits.eventBytes). escapedBytes
+	// is the worst-case size of one byte of text after JSON escaping.
 	minEventBytes = 1 << 20
 	escapedBytes  = 6
-	// firstLineBytes is the buffer with which a stream begins. The usual piece has 250 bytes.
+	// firstLineBytes is the initial size of the stream's line buffer. A typical chunk is 250 bytes.
 	firstLineBytes = 1 << 10
-	// reasoningFactor times Limits.Bytes limits the reasoning of one answer.
+	// reasoningFactor limits the size of a response's reasoning, as a multiple of Limits.Bytes.
 	reasoningFactor = 8
-	// bytesPerToken is for estimates; maxTokens bounds what a server may claim.
+	// bytesPerToken is used to estimate token counts. maxTokens caps the counts that a provider reports.
 	bytesPerToken = 4
 	maxTokens     = 1 << 24
-	// lingerTime bounds the wait for the end of the response after the answer has ended. Without that end, the
-	// connection cannot be used again.
+	// lingerTime limits the time spent draining the response body after the last event. Draining allows
+	// the connection to be reused.
 	lingerTime = 50 * time.Millisecond
 )
 
-// Chat sends req, and passes each chunk of the answer to write. Chunks are non-empty, valid UTF-8,
-// and exclude the model's reasoning. Time spent in write does not count as silence.
+// Chat sends req and passes each chunk of the answer to write. Chunks are non-empty, valid UTF-8, and
+// exclude the model's reasoning. Time spent in write does not count toward Limits.Silence.
 //
-// The error is ErrSilent, ErrTooLong, ErrTooLarge, a *ProviderError, the error of write, or the cause
-// of ctx. If the response had started, the Result has token counts even with an error.
+// The error is ErrSilent, ErrTooLong, ErrTooLarge, a *ProviderError, an error returned by write, or
+// context.Cause(ctx). Once the response has started, the Result contains token counts even if Chat fails.
 func (c *Client) Chat(ctx context.Context, req Request, write func(text string) error) (Result, error) {
 	ctx, stop := context.WithTimeoutCause(ctx, c.limits.Total, ErrTooLong)
 	defer stop()
@@ -131,12 +134,12 @@ type responseReader struct {
 	limits  Limits
 	write   func(string) error
 	silence *time.Timer
-	asked   int // bytes of the request
+	asked   int // request size in bytes
 
 	text   utf8Joiner
 	filter reasoningFilter
-	size   int // bytes of text and of calls so far
-	hidden int // bytes of reasoning, and of text that the filter buffers
+	size   int // bytes of answer text and tool calls received
+	hidden int // bytes of reasoning, plus text buffered by filter
 	calls  []*partialToolCall
 	result Result
 }
@@ -149,7 +152,7 @@ type partialToolCall struct {
 	joiner    utf8Joiner
 }
 
-// A chunk is one event of a stream, or a whole reply.
+// A chunk is one event of a streaming response, or an entire non-streaming response.
 type chunk struct {
 	Choices []struct {
 		Index   int    `json:"index"`
@@ -180,10 +183,10 @@ type delta struct {
 	} `json:"tool_calls"`
 }
 
-// read reads a stream, or the whole reply of a server that does not stream.
+// read consumes resp, which is either an event stream or a single JSON object.
 func (rr *responseReader) read(ctx context.Context, resp *http.Response) error {
 	most := rr.limits.eventBytes()
-	kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // A broken type is none of the two.
+	kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // An invalid type is rejected below.
 	switch kind {
 	case "text/event-stream":
 		return rr.stream(ctx, resp.Body, most)
@@ -193,14 +196,14 @@ func (rr *responseReader) read(ctx context.Context, resp *http.Response) error {
 			return err
 		}
 		if whole.Error == nil && (len(whole.Choices) == 0 || whole.Choices[0].Message == nil) {
-			return malformed("has no answer")
+			return malformed("contains no answer")
 		}
 		return rr.addChunk(&whole)
 	}
-	return malformed("is neither a stream of events nor JSON")
+	return malformed("is neither an event stream nor JSON")
 }
 
-// stream reads server-sent events until the last one.
+// stream reads server-sent events until [DONE]. Each event is limited to most bytes.
 func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) error {
 	lines := bufio.NewScanner(body)
 	lines.Buffer(make([]byte, firstLineBytes), most)
@@ -211,16 +214,16 @@ func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) 
 		switch value = bytes.TrimSpace(value); {
 		case isData && string(value) == "[DONE]" && len(data) == 0:
 			rr.silence.Reset(lingerTime)
-			_, _ = io.CopyN(io.Discard, body, firstLineBytes) // The answer is complete in any case.
+			_, _ = io.CopyN(io.Discard, body, firstLineBytes) // Best effort: the answer is already complete.
 			return nil
 		case isData && len(data)+len(value) >= most:
-			return malformed("has a piece that is too large")
+			return malformed("contains a chunk that is too large")
 		case isData && len(value) > 0:
 			data = append(append(data, value...), '\n')
 		case len(line) == 0 && len(data) > 0:
 			var c chunk
 			if json.Unmarshal(data, &c) != nil {
-				return malformed("has a piece that is not the JSON of the OpenAI API")
+				return malformed("contains a chunk that is not in the OpenAI format")
 			}
 			if err := rr.addChunk(&c); err != nil {
 				return err
@@ -229,10 +232,10 @@ func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) 
 		}
 	}
 	switch {
-	case rr.result.Finish != "": // Only the count of tokens is missing.
+	case rr.result.Finish != "": // The answer is complete, although usage may be missing.
 		return nil
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
-		return malformed("has a piece that is too large")
+		return malformed("contains a chunk that is too large")
 	}
 	return endCause(ctx, interrupted())
 }
@@ -240,7 +243,7 @@ func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) 
 // addChunk adds a chunk to the answer. Only text, reasoning or a tool call restarts the timeout.
 func (rr *responseReader) addChunk(c *chunk) error {
 	if c.Error != nil {
-		return &ProviderError{Status: http.StatusOK, Transient: true, reason: "it reported an error in its reply"}
+		return &ProviderError{Status: http.StatusOK, Transient: true, reason: "the response contains an error"}
 	}
 	if u := c.Usage; u != nil {
 		rr.result.PromptTokens, rr.result.CompletionTokens = min(max(u.Prompt, 0), maxTokens), min(max(u.Completion, 0), maxTokens)
@@ -261,7 +264,7 @@ func (rr *responseReader) addChunk(c *chunk) error {
 	}
 	switch {
 	case rr.size+rr.hidden == before:
-	case rr.size == 0: // Still reasoning. Some servers send only occasional summaries of that.
+	case rr.size == 0: // The model is still reasoning, and may send only occasional summaries.
 		rr.silence.Reset(rr.limits.FirstToken)
 	default:
 		rr.silence.Reset(rr.limits.Silence)
@@ -269,19 +272,20 @@ func (rr *responseReader) addChunk(c *chunk) error {
 	return nil
 }
 
-// addText writes the answer text of d, and counts its reasoning.
+// addText writes the answer text in d, and enforces the size limit on reasoning.
 func (rr *responseReader) addText(d *delta) error {
 	text := rr.text.add(d.Content.text) + rr.text.add(d.Refusal)
 	answer := rr.filter.add(text)
 	rr.hidden += len(text) - len(answer) + d.Content.reasoningBytes
-	rr.hidden += max(textBytes(d.Reasoning), textBytes(d.ReasoningContent), textBytes(d.ReasoningDetails)) // They repeat each other.
+	rr.hidden += max(textBytes(d.Reasoning), textBytes(d.ReasoningContent), textBytes(d.ReasoningDetails)) // These fields overlap.
 	if rr.hidden > reasoningFactor*rr.limits.Bytes {
 		return ErrTooLarge
 	}
 	return rr.writeText(answer)
 }
 
-// writeText writes as much of a text as the limit allows.
+// writeText passes text to rr.write. If the answer exceeds Limits.Bytes, it writes the part that fits and
+// returns ErrTooLarge.
 func (rr *responseReader) writeText(text string) error {
 	fits := entity.Truncate(text, rr.limits.Bytes-rr.size)
 	if fits != "" {
@@ -297,7 +301,8 @@ func (rr *responseReader) writeText(text string) error {
 	return nil
 }
 
-// addToolCalls adds the pieces of calls. A server that does not number them sends each call whole.
+// addToolCalls merges the tool call fragments in d into rr.calls. A fragment without an index is a
+// complete call.
 func (rr *responseReader) addToolCalls(d *delta) error {
 	for _, piece := range d.ToolCalls {
 		index := len(rr.calls)
@@ -320,7 +325,7 @@ func (rr *responseReader) addToolCalls(d *delta) error {
 	return nil
 }
 
-// end returns the result of an answer whose reading has ended with err.
+// end flushes buffered text and builds the Result. err is the error returned by read, if any.
 func (rr *responseReader) end(err error) (Result, error) {
 	if err == nil {
 		err = rr.writeText(rr.filter.add(rr.text.flush()) + rr.filter.flush())
@@ -341,7 +346,7 @@ func (rr *responseReader) end(err error) (Result, error) {
 		r.Finish = FinishTools
 	case rr.size == 0 && rr.hidden > 0:
 		r.Finish = ""
-		return r, malformed("has reasoning, but no answer")
+		return r, malformed("contains reasoning but no answer")
 	default:
 		r.Finish = FinishStop
 	}
@@ -350,5 +355,5 @@ func (rr *responseReader) end(err error) (Result, error) {
 
 func estimate(bytes int) int { return (bytes + bytesPerToken - 1) / bytesPerToken }
 
-// eventBytes bounds one event of a stream, and a whole reply.
+// eventBytes returns the maximum size of a server-sent event or a non-streaming response.
 func (l Limits) eventBytes() int { return max(minEventBytes, (escapedBytes+1)*l.Bytes) }

@@ -30,32 +30,34 @@ import (
 	"kith/storage/keyfile"
 )
 
-// An Endpoint says where a model is.
+// An Endpoint identifies a model on an OpenAI-compatible server.
 type Endpoint struct {
-	// URL is the base of the API, which usually ends in /v1.
+	// URL is the API's base URL, which usually ends in /v1.
 	URL string `toml:"url"`
-	// Model is the server's name for the model. A server with only one model may need none.
+	// Model is the model name sent in requests. A server that hosts a single model may not require it.
 	Model string `toml:"model"`
-	// KeyFile has the key of the API, and only its owner can read it (mode 0600). Without it no key is sent.
+	// KeyFile is the path of a file that contains the API key. The file must be readable only by its owner
+	// (mode 0600). If unset, no key is sent.
 	KeyFile string `toml:"key_file"`
 }
 
-// Validate reports what is wrong with e. The error begins with a key. It does not read the key file.
+// Validate checks the URL. The error message starts with the name of the invalid setting. Validate does
+// not read the key file.
 func (e Endpoint) Validate() error {
 	u, err := url.Parse(e.URL)
 	switch {
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
-		return errors.New("url must be the base of an API, such as https://api.example.com/v1")
+		return errors.New("url must be an API base URL, such as https://api.example.com/v1")
 	case u.User != nil, strings.ContainsAny(e.URL, "?#"):
-		return errors.New("url must have no password, query or fragment; put the key into key_file")
+		return errors.New("url must not contain credentials, a query or a fragment; use key_file for the API key")
 	}
 	return nil
 }
 
-// MaxDuration is the default of Limits.Total. Longer timeouts within a request have no effect.
+// MaxDuration is the default value of Limits.Total, which takes precedence over any longer timeout.
 const MaxDuration = 30 * time.Minute
 
-// Limits apply to each request. A zero field has its default.
+// Limits contains per-request timeouts and size limits. Zero fields use their defaults.
 type Limits struct {
 	// FirstToken limits the wait for the start of an answer, while the server loads the model and
 	// reads the prompt. Streamed reasoning restarts it; keep-alive comments do not. It also limits
@@ -63,9 +65,9 @@ type Limits struct {
 	FirstToken time.Duration
 	// Silence limits the gap between chunks after the answer has started. Default: 30 s.
 	Silence time.Duration
-	// Total bounds a whole answer, and a transcription. 30 minutes.
+	// Total limits the duration of an entire Chat or Transcribe call. Default: 30 minutes.
 	Total time.Duration
-	// Bytes bounds the text of an answer together with its calls of tools, and a transcript. 128 KB.
+	// Bytes limits the size of a transcript, or of an answer including its tool calls. Default: 128 KiB.
 	Bytes int
 }
 
@@ -74,29 +76,30 @@ const (
 	defaultSilence    = 30 * time.Second
 	defaultBytes      = 128 << 10
 
-	// maxRetryAfter bounds the wait that a server can ask for.
+	// maxRetryAfter caps the delay taken from a Retry-After header.
 	maxRetryAfter = time.Hour
 )
 
-// Errors for exceeded Limits. ErrSilent covers FirstToken and Silence. The text up to the limit was written.
+// Errors returned when a request exceeds its Limits: ErrSilent for FirstToken or Silence, ErrTooLong for
+// Total, and ErrTooLarge for Bytes. The caller still receives the text produced up to that point.
 var (
-	ErrSilent   = errors.New("the model was silent for too long")
+	ErrSilent   = errors.New("timed out waiting for output from the model")
 	ErrTooLong  = errors.New("the model took too long")
 	ErrTooLarge = errors.New("the model's answer is too large")
 )
 
 // ProviderError is any failure of a provider other than an exceeded limit.
 type ProviderError struct {
-	Status     int           // of the response; 0: there was none
-	Transient  bool          // another attempt may succeed: 408, 429, 5xx, the network, a stream that breaks off
-	RetryAfter time.Duration // the wait that the server asks for; 0: it did not say
+	Status     int           // HTTP status, or 0 if there was no response
+	Transient  bool          // a retry may succeed: 408, 429, 5xx, a network error or an interrupted stream
+	RetryAfter time.Duration // from the Retry-After header, or 0 if absent
 
-	reason   string   // our own words
+	reason   string   // never contains text from the provider
 	keywords []string // the errorKeywords in the response
 }
 
 func (e *ProviderError) Error() string {
-	text := "the provider failed: " + cmp.Or(e.reason, "it answered "+strconv.Itoa(e.Status))
+	text := "the provider failed: " + cmp.Or(e.reason, "HTTP status "+strconv.Itoa(e.Status))
 	if len(e.keywords) > 0 {
 		text += " (" + strings.Join(e.keywords, ", ") + ")"
 	}
@@ -104,14 +107,15 @@ func (e *ProviderError) Error() string {
 }
 
 func interrupted() *ProviderError {
-	return &ProviderError{Status: http.StatusOK, Transient: true, reason: "its reply broke off"}
+	return &ProviderError{Status: http.StatusOK, Transient: true, reason: "the response was interrupted"}
 }
 
 func malformed(how string) *ProviderError {
-	return &ProviderError{Status: http.StatusOK, reason: "its reply " + how}
+	return &ProviderError{Status: http.StatusOK, reason: "the response " + how}
 }
 
-// A Client calls one model. Any number of goroutines may use it at once; each request has a connection of its own.
+// A Client sends requests to one model. It is safe for concurrent use, and concurrent requests use
+// separate connections.
 type Client struct {
 	base      string
 	model     string
@@ -121,19 +125,19 @@ type Client struct {
 	dialect   atomic.Uint32 // the last dialect that the server accepted
 }
 
-// New reads the key and returns a client. It makes no request.
+// New validates e, reads its key file and returns a client. It does not contact the server.
 func New(e Endpoint, l Limits) (*Client, error) {
 	if err := e.Validate(); err != nil {
 		return nil, err
 	}
 	if l.FirstToken < 0 || l.Silence < 0 || l.Total < 0 || l.Bytes < 0 {
-		return nil, errors.New("the limits of a model must not be negative")
+		return nil, errors.New("model limits must not be negative")
 	}
 	c := &Client{
 		base: strings.TrimRight(e.URL, "/"), model: e.Model, transport: outbound.NewTransport(true),
 		limits: Limits{cmp.Or(l.FirstToken, defaultFirstToken), cmp.Or(l.Silence, defaultSilence), cmp.Or(l.Total, MaxDuration), cmp.Or(l.Bytes, defaultBytes)},
 	}
-	c.transport.ResponseHeaderTimeout = 0 // A model may think before it sends a header. The Limits bound that.
+	c.transport.ResponseHeaderTimeout = 0 // Models can be slow to send headers, so rely on Limits instead.
 	c.transport.MaxIdleConnsPerHost = outbound.MaxIdleConnections
 	if e.KeyFile == "" {
 		return c, nil
@@ -144,15 +148,15 @@ func New(e Endpoint, l Limits) (*Client, error) {
 	}
 	c.key = strings.TrimSpace(string(text))
 	if c.key == "" || strings.ContainsFunc(c.key, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, fmt.Errorf("key_file %s must have the key, and nothing else", e.KeyFile)
+		return nil, fmt.Errorf("key_file %s must contain only the API key", e.KeyFile)
 	}
 	return c, nil
 }
 
-// Limits returns the limits of the client, with their defaults.
+// Limits returns the client's limits, with defaults applied.
 func (c *Client) Limits() Limits { return c.limits }
 
-// Close closes the idle connections. Requests in progress end with their contexts.
+// Close closes idle connections. It does not cancel requests in progress.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // post sends a request once, and returns the response if its status is 200.
@@ -163,12 +167,12 @@ func (c *Client) post(ctx context.Context, path, contentType string, body io.Rea
 func (c *Client) send(ctx context.Context, method, path, contentType string, body io.Reader, size int) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return nil, &ProviderError{reason: "its URL cannot be used"} // The original error would contain the URL.
+		return nil, &ProviderError{reason: "invalid URL"} // The original error would contain the URL.
 	}
 	req.ContentLength = int64(size)
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("User-Agent", "Kith")
-	req.Header["Idempotency-Key"] = nil // Not sent. With it, a request is repeated if the server has just closed an idle connection.
+	req.Header["Idempotency-Key"] = nil // Not sent, but makes net/http retry if a reused connection was just closed.
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}
@@ -188,10 +192,10 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	})
 }
 
-// endCause returns why a request has ended: a limit or its caller, or else the failure.
+// endCause returns the cancellation cause if ctx is done, and failure otherwise.
 func endCause(ctx context.Context, failure error) error { return cmp.Or(context.Cause(ctx), failure) }
 
-// decode reads a whole reply of at most most bytes.
+// decode unmarshals a JSON response body. It fails if the body's size exceeds the limit most.
 func decode(ctx context.Context, body io.Reader, most int, into any) error {
 	text, err := io.ReadAll(io.LimitReader(body, int64(most)+1))
 	switch {
@@ -200,7 +204,7 @@ func decode(ctx context.Context, body io.Reader, most int, into any) error {
 	case len(text) > most:
 		return malformed("is too large")
 	case json.Unmarshal(text, into) != nil:
-		return malformed("is not the JSON of its API")
+		return malformed("is not in the expected JSON format")
 	}
 	return nil
 }

@@ -15,8 +15,8 @@ import (
 type dialect uint32
 
 const (
-	useMaxCompletionTokens dialect = 1 << iota // instead of max_tokens, which OpenAI's reasoning models reject
-	omitStreamOptions                          // token counts may then be estimates
+	useMaxCompletionTokens dialect = 1 << iota // replaces max_tokens, which OpenAI's reasoning models reject
+	omitStreamOptions                          // without stream_options, token usage may have to be estimated
 )
 
 const (
@@ -27,20 +27,20 @@ const (
 	errorBodyTimeout = 5 * time.Second
 )
 
-// loadingModel is the message with which llama.cpp answers 503 until its model is ready.
+// loadingModel is the message in llama.cpp's 503 response while it loads its model.
 const loadingModel = "Loading model"
 
-// errorKeywords are the parameter names and error codes that a ProviderError may repeat. The rest
-// of an error response can quote the prompt or the key.
+// errorKeywords lists the parameter names and error codes that are safe to copy from an error response
+// into a ProviderError. The rest of the response could contain the prompt or the API key.
 var errorKeywords = []string{
 	"max_tokens", "max_completion_tokens", "stream_options", "response_format", "tool_choice",
 	"unsupported_parameter", "unsupported_value", "context_length_exceeded", "exceed_context_size_error",
 	"model_not_found", "invalid_api_key", "insufficient_quota", loadingModel,
 }
 
-// postChat sends a chat request, and returns the response and the request's size in bytes. It
-// retries until ctx ends while the model is loading, and once for each parameter that the server
-// wants in another form. A new dialect is remembered only if the server accepts it.
+// postChat sends a chat request, and returns the response and the request's size in bytes. While the model
+// is loading, it retries until ctx is done. If the server rejects a parameter, it retries once per
+// parameter with a different dialect, and remembers the dialect that succeeds.
 func (c *Client) postChat(ctx context.Context, req Request) (*http.Response, int, error) {
 	known, changed := dialect(c.dialect.Load()), dialect(0)
 	for {
@@ -88,7 +88,7 @@ func (d dialect) encode(model string, req Request) ([]byte, error) {
 	}
 	body, err := json.Marshal(wire)
 	if err != nil {
-		return nil, errors.New("the request to the model cannot be encoded") // The original error may quote it.
+		return nil, errors.New("the request to the model cannot be encoded") // The original error could quote the prompt.
 	}
 	return stripInvisible(body), nil
 }
@@ -98,7 +98,8 @@ func (e *ProviderError) dialectChange(req Request) (change dialect) {
 	if e.Status != http.StatusBadRequest && e.Status != http.StatusUnprocessableEntity {
 		return 0
 	}
-	// "max_tokens is too large" must not count: a server that ignores the other name would then apply no limit.
+	// Do not switch on "max_tokens is too large". A server that ignores max_completion_tokens would then
+	// apply no limit at all.
 	if req.MaxTokens > 0 && (e.mentions("max_completion_tokens") || e.mentions("max_tokens") && e.mentions("unsupported_parameter")) {
 		change |= useMaxCompletionTokens
 	}
@@ -113,7 +114,7 @@ func (e *ProviderError) mentions(keyword string) bool { return slices.Contains(e
 // readKeywords returns the errorKeywords in the body of an error response, and closes it.
 func readKeywords(body io.ReadCloser) []string {
 	defer body.Close()
-	timeout := time.AfterFunc(errorBodyTimeout, func() { _ = body.Close() }) // It only interrupts the read.
+	timeout := time.AfterFunc(errorBodyTimeout, func() { _ = body.Close() }) // Closing interrupts the read below.
 	defer timeout.Stop()
 	text, _ := io.ReadAll(io.LimitReader(body, maxErrorBytes)) // A partial body is still useful.
 	return slices.DeleteFunc(slices.Clone(errorKeywords), func(k string) bool { return !bytes.Contains(text, []byte(k)) })

@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// maxFormReplyBytes bounds the reply to Form.
+// maxFormReplyBytes limits the size of a response to PostForm.
 const maxFormReplyBytes = 1 << 20
 
-// PostForm calls a server with a simpler API than OpenAI's, such as a translator, by the same rules. It posts a form or,
-// without one, gets the path, and decodes the JSON of the reply.
+// PostForm posts a URL-encoded form to path and decodes the JSON response into reply. If form is nil, it
+// sends a GET request instead. It gives non-OpenAI APIs, such as translation services, the same timeouts
+// and error handling.
 func (c *Client) PostForm(ctx context.Context, path string, form url.Values, reply any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limits.FirstToken, ErrSilent)
 	defer cancel()
@@ -27,5 +28,5 @@ func (c *Client) PostForm(ctx context.Context, path string, form url.Values, rep
 	return decode(ctx, resp.Body, maxFormReplyBytes, reply)
 }
 
-// Key returns the key, for an API that wants it in the form.
+// Key returns the API key, for APIs that expect it in a form field.
 func (c *Client) Key() string { return c.key }

@@ -23,7 +23,7 @@ var reasoningTags = []struct{ open, close string }{
 type reasoningFilter struct {
 	space     []byte // leading whitespace, which is kept if no block follows
 	pending   string // text that may be the start of a tag
-	closeTag  string // ends the current block; empty outside of one
+	closeTag  string // closing tag of the current block, or empty outside a block
 	sawBlock  bool
 	answering bool
 }

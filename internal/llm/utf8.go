@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// rawString is an undecoded JSON string without its quotes. Package json would replace both halves
-// of a character that is split across chunks.
+// rawString is an undecoded JSON string without its quotes. Decoding is left to utf8Joiner, because
+// encoding/json would corrupt a character that is split across chunks.
 type rawString string
 
 func (s *rawString) UnmarshalJSON(b []byte) error {
@@ -29,18 +29,19 @@ func (s *rawString) UnmarshalJSON(b []byte) error {
 // the rest arrives. A character that is never completed becomes U+FFFD.
 type utf8Joiner struct {
 	held []byte
-	high rune // 0: there is none
+	high rune // pending high surrogate, or 0
 }
 
 const replacement = string(utf8.RuneError)
 
-// The letters after a backslash, and what they stand for.
+// escapes lists JSON's single-character escape codes, and escaped lists the corresponding bytes.
 const (
 	escapes = `"\/bfnrt`
 	escaped = "\"\\/\b\f\n\r\t"
 )
 
-// add returns the characters that are complete with this piece. Package json has checked its escapes.
+// add decodes piece and returns all characters that are now complete. It assumes that encoding/json has
+// validated the escape sequences.
 func (j *utf8Joiner) add(piece rawString) string {
 	for s := string(piece); s != ""; {
 		switch {
@@ -51,7 +52,7 @@ func (j *utf8Joiner) add(piece rawString) string {
 			j.put(escaped[strings.IndexByte(escapes, s[1])])
 			s = s[2:]
 		default:
-			unit, _ := strconv.ParseUint(s[2:6], 16, 16) // These are four hexadecimal digits.
+			unit, _ := strconv.ParseUint(s[2:6], 16, 16) // Already validated as four hex digits.
 			j.putUnit(rune(unit))
 			s = s[6:]
 		}
@@ -75,7 +76,7 @@ func (j *utf8Joiner) put(b byte) {
 	j.held = append(j.held, b)
 }
 
-// putUnit adds a unit of UTF-16.
+// putUnit appends a UTF-16 code unit.
 func (j *utf8Joiner) putUnit(unit rune) {
 	const firstLow = 0xDC00
 	if pair := utf16.DecodeRune(j.high, unit); pair != utf8.RuneError {
@@ -87,7 +88,7 @@ func (j *utf8Joiner) putUnit(unit rune) {
 		j.high = unit
 		return
 	}
-	j.held = utf8.AppendRune(j.held, unit) // A second half by itself becomes U+FFFD.
+	j.held = utf8.AppendRune(j.held, unit) // An unpaired low surrogate becomes U+FFFD.
 }
 
 func (j *utf8Joiner) dropHalf() {
@@ -96,7 +97,7 @@ func (j *utf8Joiner) dropHalf() {
 	}
 }
 
-// flush returns what stands for a character that the end of the text has cut.
+// flush returns U+FFFD if the text ended in the middle of a character, and "" otherwise.
 func (j *utf8Joiner) flush() string {
 	if j.high == 0 && len(j.held) == 0 {
 		return ""
@@ -105,14 +106,14 @@ func (j *utf8Joiner) flush() string {
 	return replacement
 }
 
-// hidden matches the characters of Unicode's plane 14 in JSON, as they are or escaped. It also matches an escaped backslash,
-// which begins no escape.
+// hidden matches Unicode plane 14 characters in JSON, whether literal or escaped. It also captures escaped
+// backslashes, so that they are not mistaken for the start of an escape sequence.
 var hidden = regexp.MustCompile(`(\\\\)|[\x{E0000}-\x{E0FFF}]|(?i:\\udb4[0-3]\\ud[c-f]..)`)
 
-// stripInvisible removes Unicode's tags and rare variation selectors from JSON. They can spell any text, which a model reads,
-// but neither people nor the rules of the review do.
+// stripInvisible removes Unicode tag characters and supplementary variation selectors from JSON. They can
+// encode text that a model reads but that is invisible to users and moderation rules.
 func stripInvisible(body []byte) []byte {
-	for _, sign := range []string{"\xf3\xa0", `\ud`, `\uD`} { // The expression is slow, and rarely needed.
+	for _, sign := range []string{"\xf3\xa0", `\ud`, `\uD`} { // Skip the slow regexp unless it could match.
 		if bytes.Contains(body, []byte(sign)) {
 			return hidden.ReplaceAll(body, []byte("$1"))
 		}

@@ -13,35 +13,36 @@ import (
 const (
 	// maxThumbnailProfileBytes limits the ICC profile that is copied into each thumbnail.
 	maxThumbnailProfileBytes = 256 << 10
-	// perProfileByte is the memory that each byte of a profile takes while it is read and copied.
+	// perProfileByte is the memory needed to read and copy an ICC profile, per byte of the profile.
 	perProfileByte = 16
-	// profilePartBytes of a profile fit into one JPEG segment.
+	// profilePartBytes is the amount of ICC profile data that fits in one JPEG segment.
 	profilePartBytes = 0xffff - 2 - len(profilePrefix) - 2
-	// defaultGamma is the gAMA chunk for 1/2.2, which on its own stands for sRGB.
+	// defaultGamma is the gAMA payload for a gamma of 1/2.2. Without other color chunks, it is treated as
+	// sRGB.
 	defaultGamma = "\x00\x00\xb1\x8f"
 )
 
-// colourChunks declare the colour space of a PNG, together with iCCP.
+// colourChunks lists the PNG chunks, other than iCCP, that declare a color space.
 var colourChunks = []string{"cICP", "mDCV", "cLLI", "sRGB", "gAMA", "cHRM"}
 
-// colourSpace is the colour space that an image declares. Thumbnails repeat the declaration instead of
-// converting their pixels, so that each browser shows them like the image.
+// colourSpace is the color space that an image declares. Thumbnails copy the declaration instead of
+// converting their pixels, so that browsers render them in the same colors as the original.
 type colourSpace struct {
-	profile splicedFile       // ICC; not read until the image has its lease
+	profile splicedFile       // ICC profile; read only after the lease is acquired
 	chunks  map[string]string // the payloads of a PNG's colourChunks
 }
 
-// thumbnailFormat says how the thumbnails of an image are encoded.
+// thumbnailFormat describes how an image's thumbnails are encoded.
 type thumbnailFormat struct {
 	mime           string
-	header         []byte // the segments or chunks that declare the colour space
+	header         []byte // the segments or chunks that declare the color space
 	grey           bool
-	changesColours bool // the profile is too large, or is for a colour model that cannot be encoded, such as CMYK
+	changesColours bool // the profile was dropped because of its size or its color model, such as CMYK
 }
 
 func (s *colourSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailFormat) {
-	const modelAt = 16                                                                         // in an ICC profile's header
-	profile, _ := io.ReadAll(io.LimitReader(s.profile.reader(in), maxThumbnailProfileBytes+1)) // in.err has the error.
+	const modelAt = 16                                                                         // offset of the color model in an ICC header
+	profile, _ := io.ReadAll(io.LimitReader(s.profile.reader(in), maxThumbnailProfileBytes+1)) // Errors are stored in in.err.
 	f.grey = opaque && hasAt(profile, modelAt, "GRAY")
 	if len(profile) > maxThumbnailProfileBytes || !f.grey && !hasAt(profile, modelAt, "RGB ") {
 		f.changesColours, profile = len(profile) > 0, nil
@@ -59,7 +60,7 @@ func (s *colourSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailForma
 	return f
 }
 
-// needsPNG reports whether the chunk that takes precedence has no equivalent in JPEG.
+// needsPNG reports whether the effective color space comes from a PNG chunk that JPEG cannot represent.
 func (s *colourSpace) needsPNG() bool {
 	switch {
 	case s.chunks["cICP"] != "":

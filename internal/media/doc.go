@@ -1,17 +1,17 @@
 // Package media detects file types and strips metadata from images and videos.
 //
-// Sniff looks only at the content. Only an Image, Sound or Video may be served inline: browsers
-// display these formats without running code.
+// Sniff detects a file's type from its content alone. Only an Image, Sound or Video is safe to serve
+// inline, because browsers display these formats without running code.
 //
-// Cleaner.Image is lossless: it copies the segments on an allowlist and never re-encodes. Parsing
-// also yields the dimensions, so decompression bombs are rejected before decoding. The decoder sees
-// only the cleaned bytes; its pixels are used for the thumbnails and the placeholder.
+// Cleaner.Image is lossless: it copies allowlisted segments and never re-encodes. Parsing also yields the
+// dimensions, so decompression bombs are rejected before decoding. Only the cleaned bytes are decoded, to
+// generate the thumbnails and the placeholder.
 //
-// Cleaner.InPlace overwrites the metadata of MP4, QuickTime, HEIF, AVIF, WebM and Matroska files. It
-// needs no decoder, offsets stay valid, and large files are not copied. Photos and videos in other
+// Cleaner.InPlace overwrites the metadata of MP4, QuickTime, HEIF, AVIF, WebM and Matroska files. This
+// requires no decoder, keeps offsets valid, and avoids copying large files. Photos and videos in other
 // formats are Uncleanable.
 //
-// Cleaning removes the metadata that devices add. It does not stop a sender from hiding data in
-// pixels, compressed data or a colour profile. Documents, AAC, Ogg, MP3, WAV and FLAC keep their
-// tags. SpeechOf strips them from a recording that is sent to another server.
+// Cleaning removes the metadata that devices add. It does not stop a sender from hiding data in pixels,
+// compressed data or a color profile. Documents and AAC, Ogg, MP3, WAV and FLAC files keep their tags. Use
+// SpeechOf to strip the tags from a recording before sending it to another server.
 package media

@@ -11,7 +11,8 @@ const (
 	typeShort      = 3
 )
 
-// readOrientation returns the orientation in Exif data, or 1, which means upright.
+// readOrientation returns the Exif orientation, from 1 to 8. It returns 1 (upright) if the tag is missing
+// or invalid.
 func readOrientation(exif []byte) int {
 	exif = bytes.TrimPrefix(exif, []byte(exifPrefix))
 	var order binary.ByteOrder
@@ -39,12 +40,12 @@ func readOrientation(exif []byte) int {
 	return 1
 }
 
-// minimalExif returns Exif data with nothing but an orientation.
+// minimalExif returns Exif data that contains only the orientation tag.
 func minimalExif(orientation int) []byte {
 	return []byte{
-		'M', 'M', 0, '*', 0, 0, 0, 8, // The first directory follows.
-		0, 1, // It has one entry.
+		'M', 'M', 0, '*', 0, 0, 0, 8, // TIFF header, with the offset of the first directory
+		0, 1, // number of entries
 		orientationTag >> 8, orientationTag & 0xff, 0, typeShort, 0, 0, 0, 1, 0, byte(orientation), 0, 0,
-		0, 0, 0, 0, // It is the last.
+		0, 0, 0, 0, // no next directory
 	}
 }

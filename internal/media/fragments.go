@@ -5,8 +5,8 @@ import "github.com/abema/go-mp4"
 // Flags of a trun box. See ISO/IEC 14496-12, section 8.8.
 const trunHasOffset, trunHasSizes = 0x1, 0x200
 
-// trackRun is a trun box whose entries are decoded only if they have sizes. Other entries can be
-// empty, and package mp4 would allocate four billion of them for a box of 16 bytes.
+// trackRun is a trun box whose entries are decoded only if they contain sample sizes. Entries without
+// sizes can be zero bytes long, so a 16-byte box could make package mp4 allocate four billion of them.
 type trackRun struct{ mp4.Trun }
 
 // GetFieldLength implements mp4.ICustomFieldObject.
@@ -52,8 +52,9 @@ func (p *mp4Parser) blankFragments() {
 	}
 }
 
-// blankRuns handles one track of a fragment, and returns the offset at which its samples end.
-// By default they start at base, where those of the previous track end.
+// blankRuns zeroes the samples of a track fragment if it belongs to a metadata track, and returns the
+// offset at which the samples end. base is their default start offset: the end of the previous track's
+// samples.
 func (p *mp4Parser) blankRuns(track box, fragment, base int64, isMetadata map[uint32]bool, sizes map[uint32]uint32) int64 {
 	var tfhd mp4.Tfhd
 	p.decode(p.find(track, "tfhd"), &tfhd)

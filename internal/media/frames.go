@@ -21,7 +21,7 @@ func adtsFrameBytes(h []byte) int64 {
 	return int64(h[3]&3)<<11 | int64(h[4])<<3 | int64(h[5]>>5)
 }
 
-// id3Bytes returns the length of the tag at the beginning of an MP3.
+// id3Bytes returns the length of the ID3v2 tag at the start of head, or 0 if there is none.
 func id3Bytes(head []byte) (at int64) {
 	if hasAt(head, 0, "ID3") && len(head) >= 10 {
 		at = 10 + int64(head[6])<<21 + int64(head[7])<<14 + int64(head[8])<<7 + int64(head[9])
@@ -32,7 +32,7 @@ func id3Bytes(head []byte) (at int64) {
 	return at
 }
 
-// mp3FrameBytes returns the length of the frame of layer III with this header, or 0.
+// mp3FrameBytes returns the length of the MP3 frame with header h, or 0 if h is invalid.
 func mp3FrameBytes(h []byte) int64 {
 	if len(h) < 4 || h[0] != 0xff || h[1]&0xe6 != 0xe2 {
 		return 0
@@ -48,7 +48,7 @@ func mp3FrameBytes(h []byte) int64 {
 	return 1000*perFrame/mp3SampleRate(h) + int64(h[2]>>1&1)
 }
 
-// mp3SampleRate returns the rate of samples in a valid header.
+// mp3SampleRate returns the sample rate in Hz. h must be a valid frame header.
 func mp3SampleRate(h []byte) int64 {
 	return [3]int64{44100, 48000, 32000}[h[2]>>2&3] / [4]int64{4, 0, 2, 1}[h[1]>>3&3]
 }

@@ -5,7 +5,7 @@ import (
 	"image/gif"
 )
 
-// What a block of a GIF begins with, and the labels of extensions.
+// GIF block introducers and extension labels.
 const (
 	gifExtension = 0x21
 	gifFrame     = 0x2c
@@ -24,7 +24,7 @@ func (p *parsedImage) parseGIF(c *cursor) error {
 	p.decode, p.decoderBytes = gif.Decode, 2*p.pixels() // An interlaced frame is copied once.
 	skipPalette(c, head[10])
 	p.clean.keep(0, c.at)
-	var control splicedFile // of the next frame: its delay and its transparent colour
+	var control splicedFile // the next frame's graphic control extension (delay and transparency)
 	for {
 		from := c.at
 		kind := c.byte()
@@ -42,7 +42,7 @@ func (p *parsedImage) parseGIF(c *cursor) error {
 				return err
 			}
 			skipPalette(c, d[8])
-			c.skip(1) // the size of its codes
+			c.skip(1) // LZW minimum code size
 			skipBlocks(c)
 			p.clean.join(control)
 			p.clean.keep(from, c.at)
@@ -51,9 +51,9 @@ func (p *parsedImage) parseGIF(c *cursor) error {
 			if err := p.gifExtension(c, &control); err != nil {
 				return err
 			}
-		case 0: // Some encoders pad with it.
+		case 0: // Some encoders pad with zero bytes.
 		default:
-			return errors.New("it has a block that browsers do not know")
+			return errors.New("unknown GIF block type")
 		}
 	}
 }
@@ -66,13 +66,13 @@ func (p *parsedImage) gifExtension(c *cursor, control *splicedFile) error {
 		skipBlocks(c)
 	}
 	switch length := c.at - from; {
-	case label == gifText: // Browsers do not show it, but the control was meant for it.
+	case label == gifText: // Browsers ignore plain text blocks, so drop the block and its control extension.
 		*control = splicedFile{}
 	case label == gifControl && len(first) == 4 && length == 8:
 		*control = splicedFile{}
 		control.keep(from, c.at)
 	case label != gifApplication:
-	case (first == "NETSCAPE2.0" || first == "ANIMEXTS1.0") && length == 19: // how often it repeats
+	case (first == "NETSCAPE2.0" || first == "ANIMEXTS1.0") && length == 19: // loop count
 		p.clean.keep(from, c.at)
 	case first == "ICCRGBG1012" && p.frames == 0:
 		if p.clean.keep(from, c.at); p.clean.size > maxProfileBytes {

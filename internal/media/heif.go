@@ -22,7 +22,7 @@ func (p *mp4Parser) blankItems(meta box) (images []span) {
 	isImage, anyCoded := p.imageItems(p.find(meta, "iinf"))
 	if pitm := p.find(meta, "pitm"); pitm.name != "" && p.heif {
 		if version, fields := p.fullBox(pitm); !anyCoded || !isImage[p.take(fields, idBytes(version > 0))] {
-			p.refuse("its primary image has an unknown format")
+			p.refuse("unknown primary image format")
 		}
 	}
 	for property := range p.boxes(p.find(meta, "iprp", "ipco")) {
@@ -36,7 +36,7 @@ func (p *mp4Parser) blankItems(meta box) (images []span) {
 			p.blank(extent.from, min(extent.to, end))
 			continue
 		}
-		if extent.from == extent.to { // The length 0 means all remaining data.
+		if extent.from == extent.to { // A length of zero means all remaining data.
 			extent.to = end
 		}
 		if extent.to > end || end == extent.from {
@@ -47,8 +47,9 @@ func (p *mp4Parser) blankItems(meta box) (images []span) {
 	return images
 }
 
-// imageItems returns the ids of the images, and blanks the names of all items. The other items get an unknown type,
-// which readers skip: libavif rejects a file whose Exif item holds only zeros.
+// imageItems returns the IDs of the image items, and blanks all item names. It changes the type of
+// non-image items to "free" so that readers skip them, because libavif rejects a file whose Exif item is
+// all zeros.
 func (p *mp4Parser) imageItems(iinf box) (isImage map[uint64]bool, anyCoded bool) {
 	isImage = map[uint64]bool{}
 	version, _ := p.fullBox(iinf)
@@ -69,7 +70,7 @@ func (p *mp4Parser) imageItems(iinf box) (isImage map[uint64]bool, anyCoded bool
 	return isImage, anyCoded
 }
 
-// extents yields the item id and the file range of each extent in a meta box's iloc.
+// extents yields the item ID and file range of each extent in a meta box's iloc.
 func (p *mp4Parser) extents(meta box) iter.Seq2[uint64, span] {
 	const inIdat = 1 // construction_method; 0 is a file offset, and 2 an offset in another item
 	return func(yield func(uint64, span) bool) {
@@ -119,7 +120,7 @@ func (p *mp4Parser) fullBox(b box) (version uint64, fields *span) {
 	return p.take(fields, 4) >> 24, fields
 }
 
-// idBytes returns the width of an item id or count. Later versions of each box use wide ones.
+// idBytes returns the width of an item ID or count. Newer box versions use 4 bytes instead of 2.
 func idBytes(wide bool) int64 {
 	if wide {
 		return 4

@@ -12,61 +12,71 @@ import (
 )
 
 const (
-	// MaxPixels bounds an image. Cameras that are sold with 50 megapixels have up to 51.1.
+	// MaxPixels is the maximum number of pixels in an image. Cameras marketed as 50 megapixels produce up
+	// to 51.1 million.
 	MaxPixels = 52_000_000
-	// MaxSide bounds its width and height. Browsers draw no more.
+	// MaxSide is the maximum width and height of an image, in pixels. Browsers cannot draw larger images.
 	MaxSide = 32_767
-	// MaxImageBytes bounds its file.
+	// MaxImageBytes is the maximum size of an image file.
 	MaxImageBytes = 128 << 20
-	// MaxFrames bounds an animation: three minutes at 25 frames a second.
+	// MaxFrames is the maximum number of frames in an animation: 3 minutes at 25 fps.
 	MaxFrames = 4500
-	// maxFramePixels bounds all frames together, which a browser decodes: 20 s of full HD.
+	// maxFramePixels limits the total pixels across an animation's frames, which browsers must decode. It
+	// allows 20 seconds of full HD.
 	maxFramePixels = 1 << 30
-	// maxProfileBytes bounds a colour profile. The largest, for printing, have 3.5 MB.
+	// maxProfileBytes limits the size of an ICC color profile. The largest print profiles are 3.5 MB.
 	maxProfileBytes = 4 << 20
-	// maxSegments bounds the segments or chunks of a file. A PNG has one for each 8 KiB.
+	// maxSegments limits the number of segments or chunks in a file. A typical PNG has one chunk per 8
+	// KiB.
 	maxSegments = 1 << 16
 
-	// DefaultMemoryBytes is enough for the usual kinds of images with MaxPixels. The dearest,
-	// such as a progressive JPEG with full colour, need 15 bytes a pixel and stop at about 30 million.
+	// DefaultMemoryBytes is the default for Cleaner.MemoryBytes. It is enough to decode common formats at
+	// MaxPixels. The most expensive formats, such as progressive JPEG without chroma subsampling, need 15
+	// bytes per pixel and are limited to about 30 megapixels.
 	DefaultMemoryBytes = 512 << 20
-	// An image is costly if it needs more memory than a photo of 16 megapixels, or more passes over a pixel
-	// than a progressive JPEG of 12.
+	// An image is scheduled as costly if it needs more memory than a 16-megapixel photo, or more work
+	// (pixels times passes) than a 12-megapixel progressive JPEG.
 	costlyBytes  = 100 << 20
 	costlyPasses = 130_000_000
-	// So is one with more than densePixels, if each of its bytes stands for more than pixelsOfByte: that costs its sender nothing.
-	// A screenshot has about 20.
+	// An image larger than densePixels is also costly if it has more than pixelsOfByte pixels per byte of
+	// the file, because it is cheap to upload but expensive to decode. A screenshot has about 20 pixels
+	// per byte.
 	densePixels, pixelsOfByte = 1 << 20, 100
 )
 
 var (
-	// ErrNotImage says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
+	// ErrNotImage is returned for a file that is corrupt, truncated, or not a JPEG, PNG, GIF or WebP.
 	ErrNotImage = errors.New("the file is not an image")
-	// ErrTooManyPixels says that showing an image would take too much memory or time.
+	// ErrTooManyPixels is returned for an image that would take too much memory or time to decode.
 	ErrTooManyPixels = errors.New("the image is too large")
-	// ErrBusy says that too many images are waiting. The same call may succeed later.
-	ErrBusy = errors.New("too many images are waiting")
+	// ErrBusy is returned when the Cleaner is overloaded. The caller can retry later.
+	ErrBusy = errors.New("too many images are being processed")
 )
 
 // ImageInfo describes the output of Cleaner.Image. The thumbnails of an animation show its first
 // frame.
 type ImageInfo struct {
-	// Width and Height are in pixels, as the image is shown, after its orientation.
+	// Width and Height are the displayed size in pixels, after applying the Exif orientation.
 	Width, Height int
-	// The image, the medium and the small thumbnail follow each other in this order. One that
-	// would not be clearly smaller than the one before it has 0 bytes, unless that has very many pixels.
+	// Bytes, MediumBytes and SmallBytes are the sizes of the cleaned image and its two thumbnails, which
+	// are written in that order. A thumbnail that would save little space is omitted and has size 0.
+	// Images above about 4 megapixels always get at least one thumbnail.
 	Bytes, MediumBytes, SmallBytes int64
-	// ThumbnailType is image/jpeg, or image/png if the image has transparency or a colour space that only PNG can declare.
+	// ThumbnailType is image/jpeg, or image/png if the image has transparency or a color space that only
+	// PNG can declare.
 	ThumbnailType string
 	// Blur is a ThumbHash of at most 25 bytes.
 	Blur []byte
-	// HeldUp is how long others have waited for work that could not be sliced. It is set after an error, too.
+	// HeldUp is how long this image blocked other files with work that could not be preempted. It is set
+	// even if Image fails.
 	HeldUp time.Duration
 }
 
-// Image writes to dst the image in src without its metadata, and then its thumbnails. The same
-// src always gives the same bytes. Nothing is written if the image is refused. An error of src,
-// dst or ctx is returned as such, and never as ErrNotImage.
+// Image strips the metadata from the image in src, and writes the result to dst followed by its
+// thumbnails. The output is deterministic.
+//
+// If it rejects the image with ErrNotImage, ErrTooManyPixels or ErrBusy, it writes nothing. I/O and
+// context errors are never reported as ErrNotImage.
 func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (info ImageInfo, err error) {
 	in := &source{ctx: ctx, r: src, size: size}
 	p, err := parseImage(in)
@@ -75,7 +85,7 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 	}
 	need := p.decoderBytes + thumbnailMemory(p.size) + perProfileByte*min(p.colour.profile.size, maxThumbnailProfileBytes)
 	if need > c.budget() {
-		return ImageInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
+		return ImageInfo{}, fmt.Errorf("%w: decoding needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
 	turn, err := c.newLease(ctx, need, p.isCostly(need, size))
 	if err != nil {
@@ -100,28 +110,29 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 
 // parsedImage holds an image's properties and the segments to keep.
 type parsedImage struct {
-	size        image.Point // as stored, before the orientation
-	orientation int         // as in Exif, 1 to 8; 0 if the file has none
+	size        image.Point // as stored, before applying orientation
+	orientation int         // Exif orientation from 1 to 8, or 0 if absent
 	colour      colourSpace
 	frames      int
 	framePixels int64
 	segments    int
-	passes      int // over its pixels, if there are several
+	passes      int // number of JPEG scans; 0 for other formats
 
 	clean splicedFile // the image without metadata
-	// finish completes clean, if that takes time or memory for which the image has to wait. It runs before decode.
+	// finish, if set, completes clean with work that is expensive enough to require a lease. It runs
+	// before decode.
 	finish func() error
 
 	decode       func(io.Reader) (image.Image, error)
-	decoderBytes int64        // the most that finish and decode allocate
-	still        *splicedFile // what decode reads
-	origin       image.Point  // where its result is in the image
-	coarse       bool         // its result has only the average of each 8 × 8 pixels
+	decoderBytes int64        // upper bound on the memory allocated by finish and decode
+	still        *splicedFile // input for decode
+	origin       image.Point  // position of the decoded frame in the image
+	coarse       bool         // the decoded frame contains only the average of each 8 × 8 block
 }
 
 func parseImage(in *source) (*parsedImage, error) {
 	if in.size > MaxImageBytes {
-		return nil, fmt.Errorf("%w: it has more than %d MiB", ErrTooManyPixels, MaxImageBytes>>20)
+		return nil, fmt.Errorf("%w: file exceeds %d MiB", ErrTooManyPixels, MaxImageBytes>>20)
 	}
 	p := &parsedImage{}
 	p.still = &p.clean
@@ -137,7 +148,7 @@ func parseImage(in *source) (*parsedImage, error) {
 		err = p.parseWebP(newCursor(in))
 	}
 	if err == nil && p.pixels() == 0 {
-		err = errors.New("it has no pixels")
+		err = errors.New("missing or zero dimensions")
 	}
 	return p, err
 }
@@ -145,9 +156,9 @@ func parseImage(in *source) (*parsedImage, error) {
 func (p *parsedImage) setSize(width, height int64) error {
 	switch {
 	case p.pixels() != 0:
-		return errors.New("it has two sizes")
+		return errors.New("duplicate dimensions")
 	case width > MaxSide || height > MaxSide || width*height > MaxPixels:
-		return fmt.Errorf("%w: it has %d × %d pixels", ErrTooManyPixels, width, height)
+		return fmt.Errorf("%w: %d × %d pixels", ErrTooManyPixels, width, height)
 	}
 	p.size = image.Pt(int(width), int(height))
 	return nil
@@ -161,28 +172,28 @@ func (p *parsedImage) isCostly(memory, fileBytes int64) bool {
 
 func (p *parsedImage) countFrame(x, y, width, height int64) error {
 	if x+width > int64(p.size.X) || y+height > int64(p.size.Y) {
-		return errors.New("a frame is outside of it")
+		return errors.New("frame is outside the image bounds")
 	}
 	p.frames++
 	if p.framePixels += width * height; p.frames > MaxFrames || p.framePixels > maxFramePixels {
-		return fmt.Errorf("%w: it has too many frames", ErrTooManyPixels)
+		return fmt.Errorf("%w: too many frames", ErrTooManyPixels)
 	}
 	return nil
 }
 
 func (p *parsedImage) countSegment() error {
 	if p.segments++; p.segments > maxSegments {
-		return fmt.Errorf("%w: it has more than %d parts", ErrTooManyPixels, maxSegments)
+		return fmt.Errorf("%w: more than %d segments", ErrTooManyPixels, maxSegments)
 	}
 	return nil
 }
 
-var errLargeProfile = fmt.Errorf("%w: its colour profile has more than %d MiB", ErrTooManyPixels, maxProfileBytes>>20)
+var errLargeProfile = fmt.Errorf("%w: color profile exceeds %d MiB", ErrTooManyPixels, maxProfileBytes>>20)
 
 func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			first, err = nil, fmt.Errorf("its decoder has panicked: %v", r)
+			first, err = nil, fmt.Errorf("decoder panicked: %v", r)
 		}
 	}()
 	if p.finish != nil {
@@ -197,7 +208,7 @@ func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	return p.decode(file)
 }
 
-// readChunkBytes is less than the shortest pass over a large image.
+// readChunkBytes is smaller than any scan of a large JPEG, so that every scan causes at least one read.
 const readChunkBytes = 32
 
 // chunkReader feeds a decoder a few bytes at a time, so that it yields its core even between passes

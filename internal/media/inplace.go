@@ -13,11 +13,13 @@ import (
 )
 
 const (
-	// inPlaceMemoryBytes is the memory for a file that reaches the parsers' limits, such as maxBoxes and maxSamples.
+	// inPlaceMemoryBytes is the memory needed to clean a file at the parser limits, such as maxBoxes and
+	// maxSamples.
 	inPlaceMemoryBytes = 96 << 20
-	// A file that needs more than 1/usualShare of any of these limits is scheduled as costly.
+	// A file that exceeds 1/usualShare of any parser limit is scheduled as costly.
 	usualShare = 32
-	// cacheBytes is the size of a container's reads, so that neighbouring headers share a system call.
+	// cacheBytes is the size of a container's read buffer, which lets one system call read several
+	// adjacent headers.
 	cacheBytes = 4 << 10
 )
 
@@ -25,19 +27,20 @@ const (
 var ErrUncleanable = errors.New("the file's metadata cannot be removed")
 
 // InPlace overwrites the metadata of an MP4, QuickTime, HEIF, AVIF, WebM or Matroska file: locations,
-// devices, titles, recording times, and the samples of subtitle and metadata tracks.
-// The file keeps its size. It is unchanged if it has another format, or if the error is ErrUncleanable.
-// A second call changes nothing, or completes an interrupted one. The caller syncs f.
-// The duration is the time for which the call held a core, and is also set after an error.
+// device details, titles, recording times, and the samples of subtitle and metadata tracks. The file size
+// does not change. Files in other formats, and files rejected with ErrUncleanable, are left untouched.
+//
+// InPlace is idempotent, and can be rerun after an interruption. The caller must sync f. worked is how
+// long the call occupied a core, and is set even on error.
 func (c *Cleaner) InPlace(ctx context.Context, f *os.File) (worked time.Duration, err error) {
 	if worked, err = c.cleanInPlace(ctx, f, usualShare); !errors.Is(err, ErrUncleanable) {
 		return worked, err
 	}
-	more, err := c.cleanInPlace(ctx, f, 1) // The file may only have exceeded the lower limits.
+	more, err := c.cleanInPlace(ctx, f, 1) // Retry with the full limits.
 	return worked + more, err
 }
 
-// cleanInPlace cleans a file within 1/share of each limit.
+// cleanInPlace cleans f with each parser limit divided by share.
 func (c *Cleaner) cleanInPlace(ctx context.Context, f *os.File, share int64) (worked time.Duration, err error) {
 	turn, err := c.newLease(ctx, min(inPlaceMemoryBytes/share, c.budget()), share == 1)
 	if err != nil {
@@ -81,11 +84,11 @@ type container struct {
 	cache     []byte
 	cacheAt   int64
 
-	patches []edit // Written first. They mark metadata as padding, which a repeated call still blanks.
+	patches []edit // Applied before blanks. They mark metadata as padding, which a retry after a crash still zeroes.
 	blanks  []span
 }
 
-// span is a range of file offsets. It excludes to.
+// span is the half-open range of file offsets [from, to).
 type span struct{ from, to int64 }
 
 // edit overwrites a span of at most bufferBytes with text, or with zeros if text is empty.
@@ -113,7 +116,7 @@ func (c *container) ReadAt(p []byte, at int64) (n int, err error) {
 	return n, c.err
 }
 
-// read returns at most limit of the bytes between from and end.
+// read returns up to limit bytes from the range [from, end).
 func (c *container) read(from, end, limit int64) []byte { return readUpTo(c, from, end, limit) }
 
 // take consumes a big-endian unsigned integer of 0 to 8 bytes from the start of s.
@@ -129,10 +132,10 @@ func (c *container) take(s *span, width int64) (n uint64) {
 	return n
 }
 
-// count charges n parts to the limit, and reports whether parsing may continue.
+// count subtracts n from partsLeft, and reports whether parsing can continue.
 func (c *container) count(n int64) bool {
 	if c.partsLeft -= n; c.partsLeft < 0 {
-		c.refuse("it has too many parts")
+		c.refuse("too many parts")
 	}
 	return c.err == nil
 }
@@ -156,7 +159,7 @@ func (c *container) blank(from, to int64) {
 func (c *container) write(f *os.File) error {
 	zeros := make([]edit, 0, len(c.blanks))
 	slices.SortFunc(c.blanks, func(a, b span) int { return cmp.Compare(a.from, b.from) })
-	var at int64 // It only advances, so overlapping blanks cause no extra work.
+	var at int64 // Never moves backward, so overlapping blanks are written once.
 	for _, s := range c.blanks {
 		for at = max(at, s.from); at < s.to; at = min(s.to, at+bufferBytes) {
 			zeros = append(zeros, edit{span: span{at, min(s.to, at+bufferBytes)}})
@@ -168,8 +171,8 @@ func (c *container) write(f *os.File) error {
 	return c.overwrite(f, zeros)
 }
 
-// overwrite applies edits. Nearby edits share a read and a write, so the work depends on the file's size
-// and not on their number. Unchanged ranges are not written.
+// overwrite applies edits to f. Nearby edits are batched into one read and one write, so the I/O is
+// limited by the file size rather than the number of edits. Unchanged ranges are not written.
 func (c *container) overwrite(f *os.File, edits []edit) error {
 	slices.SortFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
 	have, want := make([]byte, bufferBytes), make([]byte, bufferBytes)

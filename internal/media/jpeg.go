@@ -9,11 +9,11 @@ import (
 	"slices"
 )
 
-// maxScans bounds the passes over a JPEG. Encoders make up to 18. In a few bytes, each can
-// make the decoder visit every block.
+// maxScans limits the number of scans in a JPEG, because a scan of a few bytes can force the decoder to
+// visit every block. Real encoders produce up to 18.
 const maxScans = 32
 
-// The markers of JPEG, from table B.1 of ITU T.81.
+// JPEG markers. See ITU-T T.81, table B.1.
 const (
 	markBaseline    = 0xc0
 	markExtended    = 0xc1
@@ -43,9 +43,9 @@ type jpegParser struct {
 	body         splicedFile
 	profileBytes int
 	profileParts map[byte]span // by sequence number
-	ycc          bool          // the decoder returns its planes as they are
+	ycc          bool          // the decoder needs no extra buffer for color conversion
 	restarts     bool          // scans have restart markers
-	fine         []byte        // the ids of the components with more than one block in a unit
+	fine         []byte        // IDs of the components with more than one block per minimum coded unit
 }
 
 func (p *parsedImage) parseJPEG(c *cursor) error {
@@ -55,7 +55,7 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 		from := c.at - 2
 		length := int(big.Uint16(c.next(2)))
 		if length < 2 {
-			return errors.New("it is truncated, or a segment has no length")
+			return errors.New("truncated file or invalid segment length")
 		}
 		data := c.next(length - 2)
 		if c.err != nil {
@@ -79,7 +79,7 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 	return nil
 }
 
-// file returns a JPEG of what has been kept so far.
+// file assembles a JPEG from the segments kept so far.
 func (p *jpegParser) file() (f splicedFile) {
 	f.add([]byte{0xff, markStart})
 	f.add(p.jfif)
@@ -91,13 +91,13 @@ func (p *jpegParser) file() (f splicedFile) {
 	return f
 }
 
-// nextMarker goes past the next marker that is not part of a scan, and returns it.
+// nextMarker consumes and returns the next marker, skipping scan data and restart markers.
 func nextMarker(c *cursor) byte {
 	for c.err == nil {
 		passed, found := c.readThrough(0xff)
 		// If the end marker is missing, an appended video would be kept as part of the last scan.
 		if at := bytes.Index(passed, []byte("ftyp")); at >= 4 && hasAt(passed, at-4, "\x00\x00\x00") {
-			c.err = errors.New("a video starts before its end marker")
+			c.err = errors.New("found video data before the JPEG end marker")
 		}
 		if !found {
 			continue
@@ -113,7 +113,7 @@ func nextMarker(c *cursor) byte {
 	return 0
 }
 
-// segment judges one segment, which is between from and to in the file.
+// segment keeps, rewrites, drops or rejects the segment at file offsets [from, to).
 func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 	switch {
 	case marker == markBaseline || marker == markExtended || marker == markProgressive:
@@ -121,10 +121,11 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 		return p.frame(data, marker == markProgressive)
 	case marker == markScan:
 		if p.passes++; p.passes > maxScans {
-			return fmt.Errorf("%w: it has more than %d scans", ErrTooManyPixels, maxScans)
+			return fmt.Errorf("%w: more than %d scans", ErrTooManyPixels, maxScans)
 		}
-		// The decoder of Go 1.26 miscounts the restarts in a scan of only such a component. So it
-		// gets the scans before that one, which have the average of each block.
+		// Go 1.26's decoder miscounts restart intervals in a scan that contains only one of the p.fine
+		// components. As a workaround, decode only the earlier scans, which contain the average of each
+		// block.
 		if p.restarts && !p.coarse && len(data) > 1 && data[0] == 1 && slices.Contains(p.fine, data[1]) {
 			still := p.file()
 			p.still, p.coarse = &still, true
@@ -136,37 +137,37 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 	case marker == markHuffman || marker == markQuantizers:
 		p.body.keep(from, to)
 	case marker != markComment && (marker < markJFIF || marker > markLastApp):
-		return fmt.Errorf("it has the marker %#x, which browsers do not know", marker)
-	case p.passes > 0: // Browsers have decided how to show it by now.
+		return fmt.Errorf("unsupported JPEG marker %#x", marker)
+	case p.passes > 0: // Browsers ignore metadata after the first scan.
 	case marker == markJFIF && hasAt(data, 0, "JFIF\x00") && len(data) >= 12:
-		p.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Its thumbnail has 0 × 0 pixels.
+		p.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Drop the embedded thumbnail.
 	case marker == markExif && hasAt(data, 0, exifPrefix) && p.orientation == 0:
 		p.orientation = readOrientation(data)
 	case marker == markProfile && hasAt(data, 0, profilePrefix):
 		if p.profileBytes += len(data); p.profileBytes > maxProfileBytes {
 			return errLargeProfile
 		}
-		if part := data[len(profilePrefix):]; len(part) > 2 { // It starts with its number and the number of parts.
+		if part := data[len(profilePrefix):]; len(part) > 2 { // The first two bytes are the sequence number and part count.
 			p.profileParts[part[0]] = span{to - int64(len(part)-2), to}
 		}
 		p.body.keep(from, to)
 	case marker == markAdobe && hasAt(data, 0, "Adobe") && len(data) >= 12:
-		p.ycc = p.ycc && data[11] != 0 // It says what the components mean.
+		p.ycc = p.ycc && data[11] != 0 // data[11] is the color transform.
 		p.body.add(jpegSegment(markAdobe, data[:12]))
 	}
 	return nil
 }
 
-// frame reads the size of the image and of its components.
+// frame parses a start-of-frame segment, and records the image size and the memory needed to decode it.
 func (p *jpegParser) frame(data []byte, progressive bool) error {
 	if len(data) < 9 || len(data) != 6+3*int(data[5]) {
-		return errors.New("its header has a wrong length")
+		return errors.New("invalid frame header length")
 	}
 	height, width := int64(big.Uint16(data[1:])), int64(big.Uint16(data[3:]))
 	if width == 0 || height == 0 {
-		return errors.New("it has no pixels")
+		return errors.New("zero width or height")
 	}
-	// The decoder counts in units of the blocks of the first component.
+	// The decoder derives the size of a minimum coded unit from the first component's sampling factors.
 	across, down := 8*max(1, int64(data[7]>>4)), 8*max(1, int64(data[7]&15))
 	units := (width/across + 1) * (height/down + 1)
 	for component := range slices.Chunk(data[6:], 3) {
@@ -176,7 +177,7 @@ func (p *jpegParser) frame(data []byte, progressive bool) error {
 		}
 	}
 	if progressive {
-		p.decoderBytes *= 5 // It also keeps an int32 for each sample.
+		p.decoderBytes *= 5 // Progressive decoding needs an extra int32 per sample.
 	}
 	p.ycc = p.ycc && data[5] != 4 && data[6] != 'R'
 	return p.setSize(width, height)

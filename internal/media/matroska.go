@@ -8,11 +8,12 @@ import (
 const (
 	// maxElements limits the elements that are read from one file: ten hours at 110 blocks per second.
 	maxElements = 1 << 22
-	// storedElementCost is the number of elements that an edit or a track counts as, because it takes memory.
+	// storedElementCost is the weight of an edit or a track against maxElements. They cost more than other
+	// elements because they are kept in memory.
 	storedElementCost = 16
 )
 
-// Element ids of Matroska (RFC 9559) and its subset WebM.
+// Element IDs of Matroska (RFC 9559) and its subset WebM.
 const (
 	webmHead         = 0x1a45dfa3
 	webmSegment      = 0x18538067
@@ -39,8 +40,8 @@ const (
 	webmVoid         = 0xec
 )
 
-// neededElements lists, by parent, the elements that are needed to play a file. The root's id is 0.
-// All others become Void elements. That includes checksums, which the edits would invalidate.
+// neededElements lists the elements required for playback, by parent ID (0 for the root). All other
+// elements are replaced with Void elements, including checksums, which the edits would invalidate.
 var neededElements = map[uint64][]uint64{
 	0:            {webmHead, webmSegment},
 	webmSegment:  {webmSeekHead, webmInfo, webmTracks, webmCluster, webmCues},
@@ -57,19 +58,19 @@ var neededElements = map[uint64][]uint64{
 	webmCluster: {webmSimpleBlock, webmBlockGroup, 0xe7, 0xa7, 0xab}, // Timestamp, Position, PrevSize
 }
 
-// element has its header at start, and its payload between body and end. See RFC 8794.
+// element is an EBML element (RFC 8794), with its header at [start, body) and its payload at [body, end).
 type element struct {
 	id               uint64 // 0 if the rest of the parent has no valid header
 	start, body, end int64
-	unknownSize      bool // as in live recordings; end is that of its parent
-	cut              bool // it exceeds its parent or the file
+	unknownSize      bool // common in live recordings; end is set to the parent's end
+	cut              bool // the declared size extends past the parent or the file
 }
 
 // matroskaParser finds the metadata of a Matroska or WebM file.
 type matroskaParser struct {
 	*container
 	tracksOnly         bool            // stop at the first cluster
-	played             map[uint64]bool // by track number: whether it is video or audio
+	played             map[uint64]bool // by track number; true for video and audio tracks
 	hasVideo, hasAudio bool
 }
 
@@ -79,7 +80,7 @@ func parseMatroska(c *container, tracksOnly bool) *matroskaParser {
 	trailer := p.enter(element{end: c.size, unknownSize: true})
 	p.void(trailer, c.size)
 	if !p.hasVideo && !p.hasAudio {
-		p.refuse("it has no video or audio track")
+		p.refuse("no video or audio track")
 	}
 	return p
 }
@@ -100,7 +101,7 @@ func (p *matroskaParser) enter(parent element) (at int64) {
 			p.refuse("an element has an invalid size")
 		case !needed || p.isMetadata(e):
 			p.void(e.start, e.end)
-		case e.id == webmMuxingApp || e.id == webmWritingApp: // They are mandatory, but may be empty.
+		case e.id == webmMuxingApp || e.id == webmWritingApp: // These elements are mandatory, but can be empty.
 			p.count(storedElementCost)
 			p.blank(e.body, e.end)
 		case neededElements[e.id] != nil:
@@ -114,7 +115,8 @@ func (p *matroskaParser) enter(parent element) (at int64) {
 	return at
 }
 
-// isOptionalChild reports whether an element that is not needed is valid in a parent of unknown size.
+// isOptionalChild reports whether id is a valid child of parent despite not being in neededElements. It is
+// used to find the end of a parent of unknown size.
 func isOptionalChild(parent, id uint64) bool {
 	return id == webmVoid || id == webmCRC || parent == webmSegment && (id == webmTags || id == webmAttachments || id == webmChapters)
 }
@@ -131,7 +133,7 @@ func (p *matroskaParser) isMetadata(e element) bool {
 		track, width := varint(p.read(e.body, e.end, 8))
 		played, known := p.played[track&^(1<<(7*width))]
 		if !known && !e.cut {
-			p.refuse("a block belongs to no track")
+			p.refuse("a block refers to an unknown track")
 		}
 		return !played || e.cut
 	}
@@ -165,7 +167,7 @@ func (p *matroskaParser) number(parent element, id uint64) uint64 {
 	return p.take(&span{e.body, e.end}, e.end-e.body)
 }
 
-// child returns the first child with an id, or the zero element.
+// child returns the first child with the given ID, or the zero element.
 func (p *matroskaParser) child(parent element, id uint64) element {
 	for at := parent.body; at < parent.end && p.count(1); {
 		e := p.elementAt(at, parent.end)
@@ -197,7 +199,8 @@ func (p *matroskaParser) elementAt(at, limit int64) element {
 	return e
 }
 
-// varint returns an EBML variable-size integer, including its marker bit, and its length. The length is 0 if it is invalid.
+// varint decodes an EBML variable-size integer, keeping its marker bit. It returns a length of 0 if b is
+// invalid.
 func varint(b []byte) (value uint64, length int) {
 	if len(b) == 0 || b[0] == 0 || bits.LeadingZeros8(b[0]) >= len(b) {
 		return 0, 0

@@ -17,11 +17,11 @@ type boxReader struct {
 	bytesLeft int64 // payload bytes that may still be decoded
 }
 
-// box has its header at start, and its payload between body and end.
+// box is an MP4 box, with its header at [start, body) and its payload at [body, end).
 type box struct {
 	name             string // empty if the rest of the parent has no valid header
 	start, body, end int64
-	cut              bool // its declared size exceeds its parent
+	cut              bool // the declared size extends past the parent
 }
 
 func newBoxReader(r io.ReaderAt, size, boxes, bytes int64) *boxReader {
@@ -36,7 +36,7 @@ func (b box) skip(n int64) box {
 	return b
 }
 
-// boxes yields the children of a box. They cover its whole payload.
+// boxes yields the children of parent. Unparsable trailing bytes are yielded as a box without a name.
 func (m *boxReader) boxes(parent box) iter.Seq[box] {
 	return func(yield func(box) bool) {
 		for at := parent.body; at < parent.end && m.count(1); {
@@ -58,7 +58,7 @@ func (m *boxReader) boxAt(at, limit int64) box {
 	return box{string(info.Type[:]), at, at + int64(info.HeaderSize), at + int64(size), size < info.Size}
 }
 
-// named yields the complete children that have a name.
+// named yields the children with the given name, skipping truncated boxes.
 func (m *boxReader) named(parent box, name string) iter.Seq[box] {
 	return func(yield func(box) bool) {
 		for b := range m.boxes(parent) {
@@ -69,7 +69,8 @@ func (m *boxReader) named(parent box, name string) iter.Seq[box] {
 	}
 }
 
-// find follows a path of names through the first matching children. It returns the zero box if there is none.
+// find returns the descendant at path, taking the first match at each level. It returns the zero box if
+// there is no match.
 func (m *boxReader) find(parent box, path ...string) box {
 	if len(path) == 0 {
 		return parent
@@ -84,7 +85,7 @@ func (m *boxReader) find(parent box, path ...string) box {
 func (m *boxReader) decode(b box, dst mp4.IBox) {
 	size := b.end - b.body
 	if m.bytesLeft -= size; m.bytesLeft < 0 {
-		m.refuse("its tables are too large")
+		m.refuse("sample tables are too large")
 	}
 	if b.name == "" || m.err != nil {
 		return

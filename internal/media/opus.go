@@ -10,13 +10,16 @@ const (
 	opusHertz = 48_000
 	// opusHeadBytes is the size of the header for one or two channels (RFC 7845).
 	opusHeadBytes = 19
-	// maxPackets bounds the packets that are read: ten minutes of the shortest ones.
+	// maxPackets limits the packets read from a recording. It allows 10 minutes at the shortest packet
+	// duration, 2.5 ms.
 	maxPackets = 240_000
-	// An Ogg page has a header, the lengths of up to 255 segments, and these. A full segment is not the last of its packet.
+	// An Ogg page consists of a header, a table of up to 255 segment lengths, and the segments. A length
+	// of oggFull means that the packet continues in the next segment.
 	oggHeadBytes, oggFull = 27, 255
 )
 
-// webmPackets returns the header and the packets of a WebM's only track, or nothing.
+// webmPackets returns the codec header and packets of a single-track WebM file, or nil if the file is
+// unsupported.
 func webmPackets(b []byte) (head []byte, packets [][]byte) {
 	tracks := 0
 	for len(b) > 0 {
@@ -30,10 +33,10 @@ func webmPackets(b []byte) (head []byte, packets [][]byte) {
 			tracks++
 		}
 		if id == webmSegment || id == webmTracks || id == webmTrack || id == webmCluster || id == webmBlockGroup {
-			continue // Their children follow. A recorder does not know their lengths.
+			continue // Descend into the children, ignoring the size, which live recorders leave unknown.
 		}
 		if length &^= 1 << (7 * lengthBytes); length > uint64(len(b)) {
-			break // The recording was cut off.
+			break // The recording is truncated.
 		}
 		value := b[:length]
 		b = b[length:]
@@ -41,7 +44,7 @@ func webmPackets(b []byte) (head []byte, packets [][]byte) {
 		case webmCodecPrivate:
 			head = value
 		case webmBlock, webmSimpleBlock:
-			const laced = 0x06 // Several packets in one block, which no browser writes.
+			const laced = 0x06 // Lacing puts several packets in one block. Browsers do not use it.
 			_, n := varint(value)
 			if len(value) < n+3 || value[n+2]&laced != 0 || tracks != 1 || len(packets) == maxPackets {
 				return nil, nil
@@ -52,7 +55,8 @@ func webmPackets(b []byte) (head []byte, packets [][]byte) {
 	return head, packets
 }
 
-// oggPackets returns the header and the packets of sound of an Ogg's first stream, or nothing.
+// oggPackets returns the codec header and audio packets of a single-stream Ogg file, or nil if the file is
+// unsupported.
 func oggPackets(file []byte) (head []byte, packets [][]byte) {
 	var packet []byte
 	for b := file; len(b) >= oggHeadBytes && hasAt(b, 0, "OggS") && len(b) >= oggHeadBytes+int(b[26]); {
@@ -74,7 +78,8 @@ func oggPackets(file []byte) (head []byte, packets [][]byte) {
 	return packets[0], slices.DeleteFunc(packets[2:], func(p []byte) bool { return hasAt(p, 0, "OpusTags") })
 }
 
-// writeOpus makes an Ogg that has no tags, and whose stream always has the same number.
+// writeOpus builds an Ogg Opus file with no tags and a fixed stream serial number. It returns the zero
+// Speech if the input is unsupported.
 func writeOpus(head []byte, packets [][]byte) Speech {
 	if len(head) < opusHeadBytes || !hasAt(head, 0, "OpusHead") || head[opusHeadBytes-1] != 0 {
 		return Speech{}
@@ -101,7 +106,7 @@ func writeOpus(head []byte, packets [][]byte) Speech {
 	return Speech{w.file, "audio/ogg", "ogg", lengthOf(w.samples, opusHertz)}
 }
 
-// opusSamples reads the length of a packet from its first bytes (RFC 6716, 3.1).
+// opusSamples returns a packet's duration in samples at 48 kHz. See RFC 6716, section 3.1.
 func opusSamples(p []byte) int64 {
 	each := int64(120) << (p[0] >> 3 & 3)
 	switch mode := p[0] >> 3; {
@@ -121,7 +126,7 @@ func opusSamples(p []byte) int64 {
 
 type oggWriter struct {
 	file          []byte
-	lengths, body []byte // of the page that is not written yet
+	lengths, body []byte // segment table and data of the pending page
 	pages         uint32
 	samples       int64
 }
@@ -141,7 +146,8 @@ func (w *oggWriter) flush(flags byte) {
 	w.file, w.lengths, w.body, w.pages = append(w.file, page...), w.lengths[:0], w.body[:0], w.pages+1
 }
 
-// oggChecksum is a CRC that begins with the highest bit, which hash/crc32 does not have.
+// oggChecksum computes the CRC-32 of an Ogg page. Ogg uses the MSB-first variant, which hash/crc32 does
+// not support.
 func oggChecksum(page []byte) (sum uint32) {
 	for _, b := range page {
 		sum ^= uint32(b) << 24

@@ -12,17 +12,18 @@ import (
 
 const (
 	pngSignature = "\x89PNG\r\n\x1a\n"
-	// pngHeadBytes are the signature and the chunk IHDR.
+	// pngHeadBytes is the combined size of the signature and the IHDR chunk.
 	pngHeadBytes = 8 + 12 + 13
-	// To pack a profile again takes the tables of zlib, and for each of its packed bytes a copy, a growing buffer and the chunk.
+	// Recompressing an ICC profile needs packerBytes of memory for zlib's tables, plus perPackedByte per
+	// compressed byte for a copy, a growing buffer and the new chunk.
 	packerBytes   = 2 << 20
 	perPackedByte = 1 + 4 + 2
 )
 
-// pngChunks lists the chunks that are kept as they are, with the most bytes that each can need.
+// pngChunks lists the chunks that are copied unchanged, with the maximum payload size of each.
 var pngChunks = map[string]int64{
 	"PLTE": 768, "tRNS": 256, "IDAT": MaxImageBytes, "IEND": 0, // pixels
-	"gAMA": 4, "cHRM": 32, "sRGB": 1, "sBIT": 4, "cICP": 4, "mDCV": 24, "cLLI": 8, "bKGD": 6, "pHYs": 9, // colours and shape
+	"gAMA": 4, "cHRM": 32, "sRGB": 1, "sBIT": 4, "cICP": 4, "mDCV": 24, "cLLI": 8, "bKGD": 6, "pHYs": 9, // color and aspect ratio
 	"acTL": 8, "fcTL": 26, "fdAT": MaxImageBytes, // animation
 }
 
@@ -60,8 +61,8 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 		case name == "iCCP" && profileTo == 0:
 			profileFrom, profileTo = start, min(end, start+maxProfileBytes)
 			p.decoderBytes += packerBytes + perProfileByte*maxThumbnailProfileBytes + perPackedByte*(profileTo-profileFrom)
-		case name[0]&0x20 == 0: // A capital letter says that it is needed.
-			err = errors.New("it needs a chunk that browsers do not know")
+		case name[0]&0x20 == 0: // An uppercase first letter marks a critical chunk.
+			err = errors.New("unsupported critical PNG chunk")
 		}
 		if err != nil {
 			return err
@@ -82,7 +83,7 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 
 func (p *parsedImage) pngHeader(head []byte) error {
 	if !hasAt(head, 8, "\x00\x00\x00\x0dIHDR") {
-		return errors.New("it has no header")
+		return errors.New("missing IHDR chunk")
 	}
 	if err := p.setSize(int64(big.Uint32(head[16:])), int64(big.Uint32(head[20:]))); err != nil {
 		return err
@@ -96,24 +97,25 @@ func (p *parsedImage) pngHeader(head []byte) error {
 		p.decoderBytes *= 4
 	}
 	if interlaced {
-		p.decoderBytes *= 2 // Each pass is an image of its own at first.
+		p.decoderBytes *= 2 // Each interlace pass is decoded into a temporary image.
 	}
 	return nil
 }
 
 func (p *parsedImage) pngFrame(control []byte) error {
 	if len(control) < 26 {
-		return errors.New("a frame has no header")
+		return errors.New("truncated fcTL chunk")
 	}
 	field := func(at int) int64 { return int64(big.Uint32(control[at:])) }
 	return p.countFrame(field(12), field(16), field(4), field(8))
 }
 
-// repackProfile adds the profile in a chunk iCCP to the clean image, unless it is broken: browsers show such
-// an image without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
+// repackProfile recompresses the ICC profile from an iCCP chunk and appends it to p.clean. It drops a
+// corrupt profile, as browsers do. The profile is streamed, because a few KiB can decompress to
+// maxProfileBytes.
 func (p *parsedImage) repackProfile(chunk *io.SectionReader) error {
 	const mostNameBytes = 79
-	name, _, _ := bytes.Cut(readUpTo(chunk, 0, chunk.Size(), mostNameBytes+2), []byte{0, 0}) // It is dropped.
+	name, _, _ := bytes.Cut(readUpTo(chunk, 0, chunk.Size(), mostNameBytes+2), []byte{0, 0}) // The profile name is discarded.
 	r, err := zlib.NewReader(io.NewSectionReader(chunk, int64(len(name))+2, chunk.Size()))
 	if err != nil {
 		return nil
@@ -133,12 +135,12 @@ func (p *parsedImage) repackProfile(chunk *io.SectionReader) error {
 	return nil
 }
 
-// pngProfile returns the chunk for a profile, if there is one.
+// pngProfile returns an iCCP chunk for profile, or nil if profile is empty.
 func pngProfile(profile []byte) []byte {
 	if len(profile) == 0 {
 		return nil
 	}
-	chunk, _, _ := packProfile(bytes.NewReader(profile)) // Memory can be read.
+	chunk, _, _ := packProfile(bytes.NewReader(profile)) // Reading from memory cannot fail.
 	return chunk
 }
 
@@ -146,7 +148,7 @@ func packProfile(profile io.Reader) (chunk []byte, size int64, err error) {
 	data := bytes.NewBufferString("ICC\x00\x00")
 	w := zlib.NewWriter(data)
 	size, err = io.Copy(w, profile)
-	_ = w.Close() // A buffer takes everything.
+	_ = w.Close() // Writing to a bytes.Buffer cannot fail.
 	return pngChunk("iCCP", data.Bytes()), size, err
 }
 

@@ -5,15 +5,15 @@ import (
 	"math"
 )
 
-// filterWeights lists the source pixels of one scaled pixel, with their weights.
+// filterWeights lists the source pixels that contribute to one output pixel.
 type filterWeights struct {
 	first   int
-	weights []float32 // of the pixels from the first on; their sum is 1
+	weights []float32 // for consecutive pixels starting at first; they sum to 1
 }
 
-// scale returns m at another size, by the filter of Catmull and Rom. Each row is mixed from the rows of m, and then made
-// narrower, so it needs memory for one row only. The scaler of x/image needs 32 bytes for each pixel, or else takes
-// several times as long (BenchmarkShrink).
+// scale resizes m with a Catmull-Rom filter. It filters each output row vertically and then horizontally,
+// so it needs only one row of scratch memory. The scalers in x/image either need 32 bytes per pixel or are
+// several times slower (BenchmarkShrink).
 func scale(m *image.RGBA, size image.Point) *image.RGBA {
 	out := image.NewRGBA(image.Rectangle{Max: size})
 	columns, mixed := weightsFor(m.Rect.Dx(), size.X), make([]float32, 4*m.Rect.Dx())
@@ -24,10 +24,11 @@ func scale(m *image.RGBA, size image.Point) *image.RGBA {
 	return out
 }
 
-// weightsFor returns a blend for each pixel of a line that is scaled from one length to another.
+// weightsFor returns the filter weights of each output pixel along one axis. from and to are the input and
+// output lengths.
 func weightsFor(from, to int) []filterWeights {
 	ratio := float64(from) / float64(to)
-	width := max(1, ratio) // The filter reaches two such widths to each side.
+	width := max(1, ratio) // The filter's radius is 2*width.
 	all, room := make([]filterWeights, to), make([]float32, 0, to*(int(4*width)+1))
 	for i := range all {
 		centre, begin, sum := (float64(i)+0.5)*ratio-0.5, len(room), float32(0)
@@ -52,11 +53,11 @@ func catmullRom(d float64) float32 {
 	return float32(((-0.5*d+2.5)*d-4)*d + 2)
 }
 
-// mixRows sets mixed to the weighted sum of some rows.
+// mixRows sets mixed to the weighted sum of the given rows of m.
 func mixRows(mixed []float32, m *image.RGBA, rows filterWeights) {
 	clear(mixed)
 	for i, weight := range rows.weights {
-		var weighted [256]float32 // Looking a byte up is faster than converting it.
+		var weighted [256]float32 // A lookup table is faster than converting each byte to a float.
 		for b := range weighted {
 			weighted[b] = weight * float32(b)
 		}
@@ -66,7 +67,7 @@ func mixRows(mixed []float32, m *image.RGBA, rows filterWeights) {
 	}
 }
 
-// scaleRow writes a pixel for each blend of a row.
+// scaleRow filters row horizontally, and writes one pixel to out for each element of columns.
 func scaleRow(out []byte, row []float32, columns []filterWeights) {
 	for x, column := range columns {
 		var r, g, b, a float32
@@ -74,7 +75,7 @@ func scaleRow(out []byte, row []float32, columns []filterWeights) {
 			px := (*[4]float32)(row[4*(column.first+i):])
 			r, g, b, a = r+weight*px[0], g+weight*px[1], b+weight*px[2], a+weight*px[3]
 		}
-		alpha := rounded(a, math.MaxUint8) // The filter overshoots at edges, but a colour cannot exceed its alpha.
+		alpha := rounded(a, math.MaxUint8) // The filter can overshoot, so clamp the premultiplied colors to alpha.
 		*(*[4]byte)(out[4*x:]) = [4]byte{rounded(r, alpha), rounded(g, alpha), rounded(b, alpha), alpha}
 	}
 }

@@ -14,49 +14,51 @@ import (
 )
 
 const (
-	// maxWaiting bounds the images that wait for their turn, and maxWait how long each does.
+	// maxWaiting limits the number of queued files, and maxWait limits each wait for memory or a core.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
-	// sparePart is the divisor of the memory for the spare part: by default enough for a photo of 12 megapixels, which takes 70 MiB.
+	// The spare memory pool is 1/sparePart of the budget. By default it fits a 12-megapixel photo, which
+	// needs 70 MiB.
 	sparePart = 6
-	// The size of an image does not say how long it takes: one pixel can come in millions of empty blocks. So after each
-	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
-	// A photo takes about one slice.
+	// Decoding is time-sliced, because its duration cannot be predicted from the dimensions: a one-pixel
+	// image can contain millions of empty blocks. A decoder yields its core after each slice, is treated
+	// as costly after usualWork, and is aborted after maxWork. A typical photo takes about one slice.
 	slice     = 250 * time.Millisecond
 	longSlice = 4 * slice
 	usualWork = 2 * time.Second
 	maxWork   = 15 * time.Second
-	// holdUpPart is the divisor of the time in which large images may hold up photos, after usualWork at once.
+	// Large images can block ordinary photos for 1/holdUpPart of the time, with bursts of up to usualWork.
 	holdUpPart = 10
 )
 
-// Cleaner bounds what all images and videos use together, so a server has one. The zero value works.
+// A Cleaner strips metadata from images and videos within a shared CPU and memory budget. Use one Cleaner
+// per server. The zero value is ready to use.
 type Cleaner struct {
-	// Cores is the number of images that are worked on at once. The default is half of the cores.
+	// Cores is the number of files processed concurrently. The default is half of GOMAXPROCS.
 	Cores int
-	// MemoryBytes bounds what they allocate, which the collector frees in its own time. An image
-	// that needs more on its own is too large. The default is DefaultMemoryBytes. So that one which
-	// needs all of it holds up no photos, these can have a spare part on top.
+	// MemoryBytes limits the total memory allocated for files in progress, excluding uncollected garbage.
+	// An image that needs more than this is rejected. Ordinary photos can also use a small spare pool
+	// beyond this limit, so that one huge image does not block them. The default is DefaultMemoryBytes.
 	MemoryBytes int64
 
 	once                         sync.Once
 	cores, memory, spare, costly *semaphore.Weighted
 	waiting                      atomic.Int32
-	short                        atomic.Int32 // Those among them that are not costly, and wait for memory.
+	short                        atomic.Int32 // number of non-costly files waiting for memory
 
 	mu     sync.Mutex
-	heldUp time.Time // Until when it counts that these were held up.
+	heldUp time.Time // when the rate limit in mayHoldUp is fully replenished
 }
 
 // lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
 	cleaner *Cleaner
-	large   bool    // It leaves no memory for the largest image that is not costly.
-	patient bool    // It is never given up: the time of a video is mostly that of the disk.
-	claims  []claim // The core is the last, so whoever has one waits for nothing else.
+	large   bool    // leaves less than costlyBytes of the budget for other files
+	patient bool    // exempt from time limits, because cleaning a video is mostly disk I/O
+	claims  []claim // the core is acquired last, so it is never held while waiting
 	since   time.Time
-	worked  time.Duration // Before since.
-	heldUp  time.Duration // The part of it in which others have waited for more than a long slice.
+	worked  time.Duration // time on a core before the current slice
+	heldUp  time.Duration // total duration of slices that exceeded longSlice while all cores were busy
 }
 
 type claim struct {
@@ -64,8 +66,8 @@ type claim struct {
 	n  int64
 }
 
-// newLease waits for memory and for a core. Of costly files only one at a time may wait for those, so that a
-// usual one waits for no more than that, however many people send them.
+// newLease acquires memory and then a core, blocking if necessary. Only one costly file at a time can
+// compete for these resources, so an ordinary file never waits behind more than one costly file.
 func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lease, error) {
 	c.once.Do(func() {
 		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
@@ -119,20 +121,21 @@ func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) e
 	return nil
 }
 
-// yield goes to the end of the queue for a core, if a slice is over. Only end may follow an error.
+// yield releases the core and queues for it again if the time slice has expired. After an error, the
+// caller must stop and call release.
 func (l *lease) yield(ctx context.Context) error {
 	if time.Since(l.since) < slice {
 		return nil
 	}
 	if l.worked += time.Since(l.since); l.worked > maxWork && !l.patient {
-		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
+		return fmt.Errorf("%w: decoding took longer than %v", ErrTooManyPixels, maxWork)
 	}
 	switch costly := l.cleaner.costly; {
 	case l.patient:
-	case l.large && l.cleaner.short.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // It gives way, and can be tried again.
+	case l.large && l.cleaner.short.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // Free the memory for waiting photos.
 		return ErrBusy
 	case l.worked <= usualWork, l.claims[0].of == costly:
-	case costly.TryAcquire(1): // It must not wait, for it has memory.
+	case costly.TryAcquire(1): // Do not block while holding memory.
 		l.claims = append([]claim{{costly, 1}}, l.claims...)
 	default:
 		return ErrBusy
@@ -147,7 +150,8 @@ func (l *lease) yield(ctx context.Context) error {
 	return nil
 }
 
-// mayHoldUp reports whether photos can wait for one more slice, and counts it.
+// mayHoldUp reports whether a large image can block ordinary photos for one more slice. If so, it charges
+// that slice to the rate limit (see holdUpPart).
 func (c *Cleaner) mayHoldUp() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,7 +163,8 @@ func (c *Cleaner) mayHoldUp() bool {
 	return true
 }
 
-// release gives all back. Some work cannot be sliced: end returns how long that has kept others waiting, and the next costly file waits as long.
+// release frees the lease's resources, and returns how long it blocked other files without yielding. If
+// the lease was costly, the next costly file is delayed by the same duration, up to maxWork.
 func (l *lease) release() (heldUp time.Duration) {
 	for _, one := range slices.Backward(l.claims) {
 		switch {

@@ -9,7 +9,7 @@ import (
 	"github.com/gabriel-vasile/mimetype"
 )
 
-// Kind says how a file is cleaned and shown.
+// Kind determines how a file is cleaned and served.
 type Kind int
 
 const (
@@ -18,12 +18,12 @@ const (
 	Sound                    // cleaned by Cleaner.InPlace
 	Video                    // cleaned by Cleaner.InPlace
 	DownloadOnly             // HEIF, AVIF or Matroska; cleaned by Cleaner.InPlace, and served as a download
-	Uncleanable              // a photo or video that may hold a location which this package cannot remove
+	Uncleanable              // a photo or video that may contain location data that cannot be removed
 )
 
 const (
 	documentType = "application/octet-stream"
-	// Sniff runs outside the Cleaner's scheduler, so it reads few boxes or elements, and decodes few bytes.
+	// Sniff uses low parser limits because it runs outside the Cleaner's scheduler.
 	maxSniffedParts, maxSniffedBytes = 1 << 10, 64 << 10
 )
 
@@ -32,14 +32,16 @@ var (
 	// uncleanableTypes are the other image formats that can hold Exif or XMP. TIFF includes DNG and most camera raw formats.
 	uncleanableTypes = []string{"image/tiff", "image/jp2", "image/jpx", "image/jpm", "image/jxs", "image/jxr", "image/bpg",
 		"image/vnd.adobe.photoshop", "image/x-xcf"}
-	// uncleanableSignatures start the camera formats that package mimetype does not distinguish.
+	// uncleanableSignatures lists the magic numbers of camera formats that package mimetype does not
+	// recognize.
 	uncleanableSignatures = []string{
 		"\x00\x00\x00\x0cJXL ", // JPEG XL in a container; a bare codestream has no metadata
 		"II+\x00", "MM\x00+",   // BigTIFF
 		"IIRO\x08", "IIRS\x08", "MMOR\x00", "IIU\x00", "FUJIFILMCCD", "FOVb", "\x00MRM", "II\x1a\x00\x00\x00HEAP", // ORF, RW2, RAF, X3F, MRW, CRW
 		"\x06\x0e\x2b\x34\x02\x05\x01\x01", // MXF
 	}
-	// heifBrands mark HEIF images and image sequences. Vendors invent brands for videos, so any other brand counts as video.
+	// heifBrands lists the ftyp brands of HEIF images and image sequences. Any other brand is treated as
+	// video, because vendors define their own video brands.
 	heifBrands = []string{"mif1", "mif2", "mif3", "msf1", "heic", "heix", "hevc", "avif", "avis"}
 )
 
@@ -61,7 +63,8 @@ func Sniff(f io.ReaderAt, size int64) (kind Kind, mime string) {
 		return Sound, mime
 	case isUncleanable(mime, head), int64(len(head)) < min(size, headBytes):
 		return Uncleanable, documentType
-	// Package mimetype accepts two bytes as MP3 or AAC, and reports anything after an ID3 tag as MP3.
+	// Check the frames here, because package mimetype detects MP3 and AAC from only two bytes, and treats
+	// anything with an ID3 tag as MP3.
 	case hasFrames(f, size, head, mp3FrameBytes):
 		return Sound, "audio/mpeg"
 	case hasFrames(f, size, head, adtsFrameBytes):
@@ -94,7 +97,7 @@ func sniffMP4(f io.ReaderAt, size int64, mime string) (Kind, string) {
 	}
 	switch {
 	case m.err != nil, brand == "crx ": // Canon's raw images need their vendor boxes.
-	case slices.Contains(handlers, "vide") && brand != "M4A " && brand != "M4B ": // Their video tracks hold chapter images.
+	case slices.Contains(handlers, "vide") && brand != "M4A " && brand != "M4B ": // Audio files use video tracks for chapter images.
 		return Video, mime
 	case slices.Contains(handlers, "soun"):
 		return Sound, "audio/mp4"

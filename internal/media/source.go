@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// bufferBytes holds the longest segment of a JPEG.
+	// bufferBytes is the I/O buffer size. It must fit the largest possible JPEG segment.
 	bufferBytes = 64 << 10
-	// headBytes of a file tell its type.
+	// headBytes is the number of leading bytes used to detect a file's type.
 	headBytes = 1024
 )
 
@@ -23,17 +23,18 @@ var (
 	little = binary.LittleEndian
 )
 
-// source is a file that remembers why it could not be read, because a decoder reports a failing
-// disk like a broken image.
+// source is an input file that records its first read error. Decoders do not distinguish I/O errors from
+// corrupt images, so callers check err instead.
 type source struct {
 	ctx   context.Context
 	r     io.ReaderAt
 	size  int64
-	lease *lease // While it is decoded: each read lets others have the core.
+	lease *lease // if set, each read can yield the core
 	err   error
 }
 
-// checkpoint lets others have the core, if a slice is over. If it returns false, err says why.
+// checkpoint yields the core if the time slice has expired, and reports whether work can continue. If it
+// returns false, s.err is set.
 func (s *source) checkpoint() bool {
 	if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil && s.lease != nil {
 		s.err = s.lease.yield(s.ctx)
@@ -41,7 +42,7 @@ func (s *source) checkpoint() bool {
 	return s.err == nil
 }
 
-// ReadAt must be asked only for bytes below size.
+// ReadAt implements io.ReaderAt. Callers must not read past s.size.
 func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
 	if !s.checkpoint() {
 		return 0, s.err
@@ -59,7 +60,7 @@ func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
 
 func (s *source) head() []byte { return readUpTo(s, 0, s.size, headBytes) }
 
-// classifyError returns the error for an image whose walk or decoding has ended with err.
+// classifyError converts a parsing or decoding error into a read error, ErrTooManyPixels or ErrNotImage.
 func (s *source) classifyError(err error) error {
 	switch {
 	case errors.Is(s.err, ErrTooManyPixels):
@@ -72,7 +73,8 @@ func (s *source) classifyError(err error) error {
 	return fmt.Errorf("%w: %v", ErrNotImage, err)
 }
 
-// readUpTo returns at most limit of the bytes between from and end, and fewer after an error.
+// readUpTo returns up to limit bytes from the range [from, end). On error, it returns the bytes read so
+// far.
 func readUpTo(r io.ReaderAt, from, end, limit int64) []byte {
 	if from >= end {
 		return nil
@@ -82,8 +84,8 @@ func readUpTo(r io.ReaderAt, from, end, limit int64) []byte {
 	return b[:n]
 }
 
-// cursor reads a source from its start. After the first error it gives only zeros, so that a
-// walk has to check err only once for each segment.
+// cursor reads a source sequentially. After an error it returns zeros, so a parser needs to check err only
+// once per segment.
 type cursor struct {
 	in  *source
 	r   *bufio.Reader
@@ -95,7 +97,7 @@ func newCursor(in *source) *cursor {
 	return &cursor{in: in, r: bufio.NewReaderSize(io.NewSectionReader(in, 0, in.size), bufferBytes)}
 }
 
-// next returns n bytes, at most bufferBytes. They are valid until the next call.
+// next consumes n bytes, where n is at most bufferBytes. The result is valid until the next read.
 func (c *cursor) next(n int) []byte {
 	if c.err == nil {
 		var b []byte
@@ -116,7 +118,7 @@ func (c *cursor) skip(n int64) {
 		c.err = io.ErrUnexpectedEOF
 	case n <= int64(c.r.Buffered()):
 		c.at += n
-		_, _ = c.r.Discard(int(n)) // They are in the buffer.
+		_, _ = c.r.Discard(int(n)) // Discarding buffered bytes cannot fail.
 	default:
 		c.at += n
 		c.r.Reset(io.NewSectionReader(c.in, c.at, c.in.size-c.at))
@@ -142,7 +144,7 @@ type splicedFile struct {
 // splice is a range of the source, or new bytes.
 type splice struct {
 	from, to int64
-	text     []byte // if it is nil, the range is meant
+	text     []byte // if nil, the splice is the source range [from, to)
 }
 
 func (f *splicedFile) keep(from, to int64) {
@@ -178,7 +180,7 @@ func (f *splicedFile) reader(in *source) io.Reader {
 	return io.MultiReader(readers...)
 }
 
-// hasAt reports whether b has text at the offset.
+// hasAt reports whether b[at:] starts with text.
 func hasAt(b []byte, at int, text string) bool {
 	return len(b) >= at+len(text) && string(b[at:at+len(text)]) == text
 }

@@ -10,18 +10,20 @@ import (
 	"github.com/abema/go-mp4"
 )
 
-// ErrNotSpeech says that a file is broken, or has a format whose sound cannot be told from its tags.
+// ErrNotSpeech is returned by SpeechOf for a file that is corrupt or in an unsupported format.
 var ErrNotSpeech = errors.New("the file is not Opus in WebM or Ogg, AAC in MP4, MP3 or plain WAV")
 
-// Speech is a recording without its tags.
+// Speech is an audio recording with its metadata removed.
 type Speech struct {
 	Data      []byte
 	Mime      string
-	Extension string        // of a file's name: "ogg"
-	Length    time.Duration // as counted from its frames, whatever its header says
+	Extension string        // file name extension, such as "ogg"
+	Length    time.Duration // computed from the frames, not taken from the header
 }
 
-// SpeechOf returns only the sound of a recording. All formats are written anew but MP4, which Cleaner.InPlace must have cleaned.
+// SpeechOf extracts the audio from a recording and discards its metadata. MP4 files are returned
+// unchanged, so they must already have been cleaned by Cleaner.InPlace. It returns ErrNotSpeech if the
+// file is corrupt or unsupported.
 func SpeechOf(file []byte) (Speech, error) {
 	var s Speech
 	switch _, mime := Sniff(bytes.NewReader(file), int64(len(file))); mime {
@@ -46,7 +48,7 @@ func lengthOf(samples, hertz int64) time.Duration {
 	if hertz == 0 {
 		return 0
 	}
-	const longest = 1e6 // seconds; more could overflow
+	const longest = 1e6 // in seconds; prevents overflow
 	return time.Duration(min(float64(samples)/float64(hertz), longest) * float64(time.Second))
 }
 
@@ -54,7 +56,7 @@ func lengthOf(samples, hertz int64) time.Duration {
 func mp4Length(file []byte) time.Duration {
 	const (
 		frameSamples    = 1024
-		maxDecodedBytes = 1 << 20 // twice the tables of a ten-minute recording
+		maxDecodedBytes = 1 << 20 // twice the size of a 10-minute recording's sample tables
 	)
 	m := newBoxReader(bytes.NewReader(file), int64(len(file)), maxBoxes, maxDecodedBytes)
 	tracks := slices.Collect(m.named(m.find(m.root(), "moov"), "trak"))
@@ -84,7 +86,7 @@ func mp4Length(file []byte) time.Duration {
 	return lengthOf(frames*frameSamples, int64(format.GetSampleRateInt()))
 }
 
-// mp3Frames keeps the frames between the tags at the beginning and at the end.
+// mp3Frames returns an MP3 file's audio frames, without its leading and trailing tags.
 func mp3Frames(file []byte) Speech {
 	s, rest := Speech{Mime: "audio/mpeg", Extension: "mp3"}, file[id3Bytes(file):]
 	for n := mp3FrameBytes(rest); n > 0 && n <= int64(len(rest)); n = mp3FrameBytes(rest) {
@@ -92,7 +94,7 @@ func mp3Frames(file []byte) Speech {
 		if rest[1]>>3&3 == 3 {
 			samples *= 2
 		}
-		// A first frame without sound may name the encoder.
+		// Drop a leading Xing or Info frame, which contains no audio and can identify the encoder.
 		if frame := rest[:n]; s.Length > 0 || !bytes.Contains(frame, []byte("Info")) && !bytes.Contains(frame, []byte("Xing")) {
 			s.Data, s.Length = append(s.Data, frame...), s.Length+lengthOf(samples, mp3SampleRate(frame))
 		}
@@ -101,7 +103,8 @@ func mp3Frames(file []byte) Speech {
 	return s
 }
 
-// wavSamples keeps the format and the samples, if these are not compressed.
+// wavSamples rebuilds a WAV file from its fmt and data chunks. It returns the zero Speech for compressed
+// audio.
 func wavSamples(file []byte) Speech {
 	const formatBytes, whole, floating = 16, 1, 3
 	le := binary.LittleEndian

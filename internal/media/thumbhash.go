@@ -5,9 +5,9 @@ import (
 	"math"
 )
 
-// thumbHash encodes an image of at most 100 × 100 pixels as https://evanw.github.io/thumbhash/
-// describes: the strongest waves of its brightness, of two differences of colours, and of its
-// opacity. A test compares it with the results of the npm package thumbhash.
+// thumbHash returns the ThumbHash placeholder of m, which must be at most 100 × 100 pixels. The hash
+// encodes the low-frequency DCT coefficients of the luminance, chroma and alpha channels. A test compares
+// it with the npm package thumbhash. See https://evanw.github.io/thumbhash/.
 func thumbHash(m *image.RGBA) []byte {
 	w, h := m.Rect.Dx(), m.Rect.Dy()
 	l, p, q, a := channels(m)
@@ -47,8 +47,8 @@ func thumbHash(m *image.RGBA) []byte {
 	return hash
 }
 
-// channels returns brightness, yellow minus blue, red minus green, and opacity. Where m is
-// transparent, its average colour shows.
+// channels splits m into luminance, yellow-blue, red-green and alpha channels. Transparent pixels are
+// composited over the average color.
 func channels(m *image.RGBA) (l, p, q, a []float64) {
 	var sum [4]float64
 	for i, v := range m.Pix {
@@ -66,7 +66,7 @@ func channels(m *image.RGBA) (l, p, q, a []float64) {
 // dctCoefficients holds the low frequencies of a channel's cosine transform.
 type dctCoefficients struct {
 	mean, scale float64
-	strengths   []float64 // from 0 for -scale to 1 for scale
+	strengths   []float64 // AC coefficients, mapped from [-scale, scale] to [0, 1]
 }
 
 func transform(channel []float64, w, h, nx, ny int) (t dctCoefficients) {

@@ -9,21 +9,24 @@ import (
 )
 
 const (
-	// MediumSide and SmallSide bound the width and the height of the thumbnails.
+	// MediumSide and SmallSide are the maximum width and height of the two thumbnails, in pixels.
 	MediumSide = 1280
 	SmallSide  = 320
-	// blurSide bounds the pixels from which the placeholder is computed. It has 7 × 7 waves at most.
+	// blurSide is the maximum side of the image passed to thumbHash, which keeps only 7 × 7 frequencies.
 	blurSide = 64
 
 	thumbnailQuality = 80
-	// A thumbnail is clearly smaller if it has at most this share of the bytes of what it replaces.
+	// clearlySmallerPercent is the largest file size at which a thumbnail is worth keeping, as a
+	// percentage of the next larger version.
 	clearlySmallerPercent = 70
-	// An image with more than manyPixels gets one whatever its bytes: a chat may show dozens, and browsers decode each pixel. With
-	// more than finePixels its blocks are hardly seen.
+	// Images above manyPixels always get a thumbnail, because a chat can show dozens of images and
+	// browsers decode every pixel. Above finePixels, the 8 × 8 blocks of a coarsely decoded JPEG are
+	// barely visible in a thumbnail.
 	manyPixels, finePixels = 4 << 20, 16 << 20
 )
 
-// thumbnails returns the medium thumbnail followed by the small one. They are incomplete if in.err is set afterwards.
+// thumbnails returns the encoded medium and small thumbnails, concatenated. The caller must discard them
+// if in.err is set on return.
 func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []byte, error) {
 	goesOn := in.checkpoint
 	medium := p.medium(first, goesOn)
@@ -44,7 +47,7 @@ func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []by
 		bytes  *int64
 	}{{medium, &info.MediumBytes}, {small, &info.SmallBytes}} {
 		if p.coarse && p.pixels() <= finePixels && 8*max(t.pixels.Rect.Dx(), t.pixels.Rect.Dy()) > max(p.size.X, p.size.Y) {
-			continue // It would show the blocks.
+			continue // The thumbnail would look blocky.
 		}
 		file, err := format.encode(t.pixels)
 		if err != nil {
@@ -61,11 +64,12 @@ func (p *parsedImage) medium(first image.Image, goesOn func() bool) *image.RGBA 
 	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide, goesOn), p.orientation)
 }
 
-// thumbnailMemory returns the most that the thumbnails of an image allocate.
+// thumbnailMemory returns an upper bound on the bytes allocated to generate an image's thumbnails.
 func thumbnailMemory(size image.Point) int64 {
 	const (
 		fixed = 4 << 20 // buffers of decoders, encoders and the scaler, and the smallest images
-		// The medium thumbnail exists unturned and turned, and as a file in growing buffers.
+		// The medium thumbnail is held before rotation, after rotation, and in the encoder's growing
+		// buffers.
 		perMediumPixel = 4 + 4 + 24
 	)
 	total := int64(fixed)
@@ -80,7 +84,7 @@ func thumbnailMemory(size image.Point) int64 {
 	return total + perMediumPixel*int64(medium.X*medium.Y)
 }
 
-// fit returns the size at which an image fits in a square. It never enlarges.
+// fit scales size down to fit within side × side, preserving the aspect ratio. It never scales up.
 func fit(size image.Point, side int) image.Point {
 	long := max(size.X, size.Y)
 	if long <= side {
@@ -89,14 +93,14 @@ func fit(size image.Point, side int) image.Point {
 	return image.Pt(max(1, (size.X*side+long/2)/long), max(1, (size.Y*side+long/2)/long))
 }
 
-// boxes returns the side of the squares that shrink averages, and how many there are.
+// boxes returns the integer downscaling factor that average uses, and the resulting image size.
 func boxes(size image.Point, side int) (factor int, count image.Point) {
 	factor = max(1, max(size.X, size.Y)/side)
 	return factor, size.Add(image.Pt(factor-1, factor-1)).Div(factor)
 }
 
-// shrink returns an area of m at the size that fits in a square. It averages whole squares first,
-// because that is faster for a photo, and needs no copy of all its pixels (BenchmarkShrink).
+// shrink scales an area of m down to fit within side × side. It applies a box filter first, which is
+// faster for photos and avoids a full-size copy (BenchmarkShrink).
 func shrink(m image.Image, area image.Rectangle, side int, goesOn func() bool) *image.RGBA {
 	averaged := average(m, area, side, goesOn)
 	size := fit(area.Size(), side)
@@ -106,7 +110,8 @@ func shrink(m image.Image, area image.Rectangle, side int, goesOn func() bool) *
 	return scale(averaged, size)
 }
 
-// average makes one pixel of each square. What m does not cover is transparent.
+// average downscales an area of m by an integer factor, using a box filter. Pixels outside m are
+// transparent. It stops early if goesOn returns false.
 func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) *image.RGBA {
 	width, height := area.Dx(), area.Dy()
 	factor, count := boxes(area.Size(), side)
@@ -137,7 +142,7 @@ func average(m image.Image, area image.Rectangle, side int, goesOn func() bool) 
 
 func swapsSides(orientation int) bool { return orientation >= 5 }
 
-// oriented returns m as it is shown with an orientation of Exif.
+// oriented returns m rotated and flipped according to an Exif orientation.
 func oriented(m *image.RGBA, orientation int) *image.RGBA {
 	if orientation <= 1 {
 		return m

@@ -10,13 +10,14 @@ import (
 const (
 	// maxSamples limits the metadata samples of a video: one hour at 200 per second.
 	maxSamples = 720_000
-	// maxTableBytes limits the decoded boxes of a file. It allows an offset and a size for each sample.
+	// maxTableBytes limits the total size of the boxes decoded from a file. It allows an offset and a size
+	// for each sample.
 	maxTableBytes = 12 * maxSamples
 )
 
-// neededBoxes lists, by parent, the boxes that are needed to show a file. The root's name is empty.
-// All others are blanked: udta, uuid, vendor boxes, and free space, which may hold old metadata.
-// A meta box is kept only if it has items.
+// neededBoxes lists the boxes required for playback, by parent name ("" for the root). All other boxes are
+// zeroed, including udta, uuid, vendor boxes and free space, which can contain old metadata. A meta box is
+// kept only if it contains items.
 var neededBoxes = map[string][]string{
 	"":     {"ftyp", "moov", "mdat", "moof", "mfra", "styp", "sidx", "ssix"},
 	"moov": {"mvhd", "trak", "mvex", "iods"},
@@ -32,8 +33,8 @@ var neededBoxes = map[string][]string{
 	"meta": {"hdlr", "dinf", "pitm", "iloc", "iinf", "iref", "iprp", "idat", "grpl"},
 }
 
-// playedHandlers mark video, audio and image sequence tracks. All other tracks count as metadata,
-// including subtitles, where drones record their position.
+// playedHandlers lists the handler types of video, audio and image sequence tracks. All other tracks are
+// treated as metadata, including subtitles, where drones record their position.
 var playedHandlers = []string{"vide", "soun", "auxv", "pict"}
 
 // mp4Parser finds the metadata of an MP4, QuickTime or HEIF file.
@@ -46,11 +47,11 @@ type mp4Parser struct {
 	itemBoxes      []box  // each meta that has items
 	media          []span // the payload of each mdat and idat, in file order
 	metadataTracks []box
-	samplesLeft    int64 // of metadata tracks
+	samplesLeft    int64 // metadata samples that can still be processed
 	sampleBytes    int64
 }
 
-// parseMP4 collects the edits that clean c, within 1/share of each limit.
+// parseMP4 collects the edits that clean c, with each parser limit divided by share.
 func parseMP4(c *container, share int64) {
 	c.partsLeft = maxBoxes / share
 	p := &mp4Parser{boxReader: boxReader{c, maxTableBytes / share}, samplesLeft: maxSamples / share}
@@ -63,7 +64,7 @@ func parseMP4(c *container, share int64) {
 	if p.heif && p.movies == 0 && len(images) > 0 {
 		p.blankMediaExcept(images)
 	} else if p.movies != 1 {
-		p.refuse("it needs an image, or exactly one moov box")
+		p.refuse("expected an image or exactly one moov box")
 	}
 	for _, track := range p.metadataTracks {
 		p.blankSamples(p.find(track, "mdia", "minf", "stbl"))
@@ -117,9 +118,9 @@ func (p *mp4Parser) keep(b box) {
 		if !slices.Contains(playedHandlers, p.handler(b)) {
 			p.metadataTracks = append(p.metadataTracks, b)
 		}
-	case "hdlr": // Its last field may name the user or the device.
+	case "hdlr": // The trailing name field can identify the user or the device.
 		p.blank(b.body+24, b.end)
-	case "dref": // Its entries may hold file paths after their flags.
+	case "dref": // Data references can contain file paths.
 		for entry := range p.boxes(b.skip(8)) {
 			p.blank(entry.body+4, entry.end)
 		}
@@ -135,8 +136,8 @@ func (p *mp4Parser) keep(b box) {
 	}
 }
 
-// blankSamples blanks the samples of a sample table. They are stored in chunks: stco or co64 has the
-// chunks' offsets, stsc their numbers of samples, and stsz the samples' sizes.
+// blankSamples zeroes all samples listed in a sample table. Samples are grouped into chunks: stco or co64
+// lists the chunk offsets, stsc lists the samples per chunk, and stsz lists the sample sizes.
 func (p *mp4Parser) blankSamples(table box) {
 	stco, co64, stsc, stsz := &mp4.Stco{}, &mp4.Co64{}, &mp4.Stsc{}, &mp4.Stsz{}
 	for _, dst := range []mp4.IBox{stco, co64, stsc, stsz} {
@@ -144,7 +145,7 @@ func (p *mp4Parser) blankSamples(table box) {
 	}
 	offsets, runs, sizes, left := co64.ChunkOffset, stsc.Entries, stsz.EntrySize, stsz.SampleCount
 	if p.samplesLeft -= max(int64(left), int64(len(offsets)+len(stco.ChunkOffset))); p.samplesLeft < 0 || p.find(table, "stz2").name != "" {
-		p.refuse("a metadata track has too many samples, or compact sizes")
+		p.refuse("a metadata track has too many samples or an unsupported stz2 box")
 	}
 	if p.err != nil {
 		return
@@ -169,12 +170,13 @@ func (p *mp4Parser) blankSamples(table box) {
 // clamp limits an offset or length to the file's size, so that sums cannot overflow.
 func (p *mp4Parser) clamp(n uint64) int64 { return int64(min(n, uint64(p.size))) }
 
-// blankMedia blanks a range up to the end of the mdat or idat in which it starts, so that no table can destroy a box.
+// blankMedia zeroes a range, clipped to the mdat or idat box in which it starts. Clipping prevents a
+// corrupt sample table from overwriting other boxes.
 func (p *mp4Parser) blankMedia(from, to int64) {
 	to = min(to, p.mediaEnd(from))
 	p.blank(from, to)
 	if p.sampleBytes += to - from; p.sampleBytes > p.size {
-		p.refuse("its samples overlap")
+		p.refuse("samples overlap")
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/image/webp"
 )
 
-// The flags of the chunk VP8X.
+// Flags in the VP8X chunk.
 const (
 	webpAnimated   = 1 << 1
 	webpHasExif    = 1 << 3
@@ -16,23 +16,23 @@ const (
 	webpHasProfile = 1 << 5
 )
 
-// losslessTreeBytes is the most that the decoder of lossless pixels needs for its 2,600 groups of
-// Huffman trees. A bit in the file can stand for thousands of their nodes.
+// losslessTreeBytes is the worst-case memory for the lossless decoder's 2,600 groups of Huffman trees. It
+// does not depend on the file size, because one bit of input can produce thousands of tree nodes.
 const losslessTreeBytes = 136 << 20
 
-// riffChunk is a chunk of a WebP. Its data is between from and to.
+// riffChunk is a WebP chunk whose payload is at file offsets [from, to).
 type riffChunk struct {
 	name     string
 	from, to int64
-	head     []byte // the first 16 bytes of the data, filled with zeros
+	head     []byte // first 16 bytes of the payload, zero-padded
 }
 
-// webpFrame collects the chunks with the pixels of one frame.
+// webpFrame collects the pixel data chunks of one frame.
 type webpFrame struct {
 	chunks        splicedFile
-	alpha         bool // it has a chunk ALPH
+	alpha         bool // the frame has an ALPH chunk
 	lossless      bool
-	width, height int64 // 0 until it is complete
+	width, height int64 // zero until the VP8 or VP8L chunk is read
 }
 
 // webpParser holds the state of parsing a WebP file.
@@ -42,7 +42,7 @@ type webpParser struct {
 	extended                  bool
 	flags                     byte
 	profileChunk, loop, shown splicedFile
-	only                      webpFrame // if it is not animated
+	only                      webpFrame // the single frame of a still image
 }
 
 func (p *parsedImage) parseWebP(c *cursor) error {
@@ -61,7 +61,7 @@ func (p *parsedImage) parseWebP(c *cursor) error {
 		}
 		w.shown = w.only.chunks
 	} else if p.frames == 0 || w.loop.size == 0 {
-		return errors.New("its animation is missing")
+		return errors.New("missing animation chunks")
 	}
 	var body splicedFile
 	if w.extended {
@@ -78,7 +78,7 @@ func (p *parsedImage) parseWebP(c *cursor) error {
 	return nil
 }
 
-// chunks visits the chunks up to end.
+// chunks calls visit for each chunk between the cursor and the offset end.
 func (w *webpParser) chunks(end int64, visit func(riffChunk) error) error {
 	for c := w.c; c.at < end; {
 		header := c.next(8)
@@ -151,11 +151,11 @@ func (f *webpFrame) take(k riffChunk) error {
 	return nil
 }
 
-// addFrame checks a frame against the size that the file promises for it. The first frame becomes
-// a file of its own for the decoder, which knows no animations.
+// addFrame validates a frame against its declared size. It wraps the first frame in a standalone WebP
+// file, because the decoder does not support animations.
 func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 	if f.width == 0 || f.width != width || f.height != height {
-		return errors.New("a frame is missing or has another size")
+		return errors.New("a frame is missing or does not match its declared size")
 	}
 	if err := w.countFrame(x, y, width, height); err != nil || w.frames > 1 {
 		return err
@@ -177,8 +177,8 @@ func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 	return nil
 }
 
-// decodeWebP also corrects the colours of lossy pixels. They have the range of television, 16 to
-// 235, but package image takes them for those of JPEG, which would make thumbnails pale.
+// decodeWebP decodes a WebP image and converts lossy data to full-range YCbCr. WebP uses the limited range
+// 16 to 235, but package image assumes the full range, which would wash out thumbnails.
 func decodeWebP(r io.Reader) (image.Image, error) {
 	m, err := webp.Decode(r)
 	planes, _ := m.(*image.YCbCr)
@@ -193,7 +193,7 @@ func decodeWebP(r io.Reader) (image.Image, error) {
 	return m, err
 }
 
-// stretch spreads the values from low to low+span over all of a byte.
+// stretch maps the values in plane from [low, low+span] to [0, 255].
 func stretch(plane []byte, low, span int) {
 	var table [256]byte
 	for v := range table {

@@ -15,7 +15,7 @@ var reserved4 = prefixes(
 	"10.0.0.0/8",      // private
 	"100.64.0.0/10",   // carrier-grade NAT
 	"127.0.0.0/8",     // loopback
-	"169.254.0.0/16",  // link-local; has the metadata services of clouds, which return secrets
+	"169.254.0.0/16",  // link-local; includes cloud metadata services, which expose secrets
 	"172.16.0.0/12",   // private
 	"192.0.0.0/24",    // protocol assignments
 	"192.0.2.0/24",    // documentation
@@ -28,10 +28,9 @@ var reserved4 = prefixes(
 	"240.0.0.0/4",     // reserved and broadcast
 )
 
-// global is the part of IPv6 that is assigned for public use. Everything else is
-// refused: loopback, unique local, link-local, multicast, and the networks that embed
-// IPv4 addresses: mapped (::ffff:0:0/96), compatible (::/96) and NAT64 (64:ff9b::/96
-// and 64:ff9b:1::/48).
+// global is the IPv6 global unicast range. Addresses outside it are rejected: loopback, unique local,
+// link-local and multicast addresses, and the ranges that embed IPv4 addresses, namely mapped
+// (::ffff:0:0/96), compatible (::/96) and NAT64 (64:ff9b::/96 and 64:ff9b:1::/48).
 var global = netip.MustParsePrefix("2000::/3")
 
 // reserved6 lists the networks inside global that are not on the public internet.
@@ -59,16 +58,15 @@ func isPublic(a netip.Addr) bool {
 	return a.Zone() == "" && global.Contains(a) && !slices.ContainsFunc(reserved6, in)
 }
 
-// A notPublicError says that a host name resolved to an address that is not public.
+// A notPublicError reports that a host name resolved to a non-public IP address.
 type notPublicError struct{ address netip.Addr }
 
 func (e *notPublicError) Error() string {
-	return fmt.Sprintf("the address %s is not a public one", e.address)
+	return fmt.Sprintf("the address %s is not public", e.address)
 }
 
-// onlyPublic is the Control function of a net.Dialer. It checks the address that is
-// about to be dialled, so it cannot be deceived by a name that resolves to a different
-// address each time.
+// onlyPublic is a net.Dialer Control function that rejects non-public addresses. It runs after name
+// resolution, so DNS rebinding cannot bypass it.
 func onlyPublic(_, address string, _ syscall.RawConn) error {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {

@@ -10,11 +10,13 @@ import (
 	"time"
 )
 
-// maxIntermediates bounds the certificates between that of a stranger's server and a root. 4: real chains have one or two. Go
-// would check a hundred signatures of made-up ones, which takes a quarter of a second.
+// maxIntermediates limits the intermediate certificates accepted from an untrusted server. Real chains
+// have one or two. Without a limit, a crafted chain could make crypto/x509 check 100 signatures, which
+// takes 250 ms.
 const maxIntermediates = 4
 
-// dialUntrusted is DialTLSContext of a transport to servers that users choose.
+// dialUntrusted returns a DialTLSContext function for user-supplied URLs. It limits the cost of
+// certificate verification.
 func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
@@ -26,7 +28,7 @@ func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address
 			return nil, err
 		}
 		config := t.TLSClientConfig.Clone()
-		config.ServerName, config.InsecureSkipVerify = host, true // The next line verifies.
+		config.ServerName, config.InsecureSkipVerify = host, true // VerifyConnection checks the certificate instead.
 		config.VerifyConnection = func(s tls.ConnectionState) error { return verify(s.PeerCertificates, host, config.RootCAs) }
 		ctx, cancel := context.WithTimeout(ctx, t.TLSHandshakeTimeout)
 		defer cancel()
@@ -38,7 +40,8 @@ func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address
 	}
 }
 
-// verify is what package tls does, but with one intermediate at most for each name, so that there is one path to try.
+// verify validates a certificate chain like crypto/tls, but uses at most one intermediate per subject, so
+// that there is only one path to check.
 func verify(sent []*x509.Certificate, host string, roots *x509.CertPool) error {
 	between, named, now := x509.NewCertPool(), map[string]bool{}, time.Now()
 	for _, c := range sent[1:] {

@@ -1,7 +1,7 @@
-// Package outbound has the rules for HTTP requests to other servers: allowed addresses, timeouts,
-// webhook signatures, and errors that are safe to log.
+// Package outbound secures outgoing HTTP requests. It provides address checks, timeouts, webhook
+// signatures, and errors that are safe to log.
 //
-// Tenants and users choose many of the URLs. To prevent server-side request forgery, addresses are
+// Many URLs are supplied by tenants or users. To prevent server-side request forgery, addresses are
 // checked at dial time, after name resolution, and neither redirects nor proxies are used.
 package outbound
 
@@ -16,28 +16,27 @@ import (
 )
 
 const (
-	// connectTimeout bounds resolving the name and connecting, and then the TLS
-	// handshake. 5 s: a lost SYN is sent again after one and after three seconds.
+	// connectTimeout applies to dialing, including DNS, and again to the TLS handshake. It allows for two
+	// SYN retransmissions, after 1 and 3 seconds.
 	connectTimeout = 5 * time.Second
-	// headerTimeout bounds the wait for a response after everything was sent. 8 s:
-	// shorter than an attempt may take, so that the log can distinguish a slow endpoint from
-	// an unreachable one.
+	// headerTimeout limits the wait for response headers after the request is sent. It is shorter than the
+	// timeout of a delivery attempt, so that logs can distinguish a slow endpoint from an unreachable one.
 	headerTimeout = 8 * time.Second
-	// MaxResponseBytes bounds how much of a response's header and of its body is read.
-	// The body is ignored; it is only read so that the connection can be reused.
+	// MaxResponseBytes limits the size of response headers. Callers also use it as the limit when they
+	// drain a body to reuse the connection.
 	MaxResponseBytes = 64 << 10
-	// MaxIdleConnections bounds the idle connections of a transport, maxIdlePerHost those to one
-	// server, and idleTimeout how long each of them is kept.
+	// MaxIdleConnections limits the size of a transport's idle connection pool, across all hosts.
 	MaxIdleConnections = 128
 	maxIdlePerHost     = 16
 	idleTimeout        = 30 * time.Second
-	// maxReasonBytes bounds the length of an error in the log: names in certificates
-	// may have any length.
+	// maxReasonBytes limits the length of a logged error, because names in certificates can be arbitrarily
+	// long.
 	maxReasonBytes = 300
 )
 
-// NewTransport returns a transport that follows no redirects, uses no proxy and decompresses nothing. Unless private
-// is set, it dials only public addresses, and follows only short chains of certificates.
+// NewTransport returns a transport without proxy support or automatic decompression. Call its RoundTrip
+// directly, so that redirects are not followed. Unless private is true, it dials only public addresses and
+// accepts only short certificate chains.
 func NewTransport(private bool) *http.Transport {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	if !private {
@@ -60,16 +59,16 @@ func NewTransport(private bool) *http.Transport {
 	return t
 }
 
-// Why a request has got no response. These are labels of metrics.
+// Failure categories returned by Classify, for use as metric labels.
 const (
 	NotPublic   = "not_public"  // the name resolves to an address that is not public
-	Timeout     = "late"        // no response in time
+	Timeout     = "late"        // the request timed out
 	Untrusted   = "untrusted"   // the endpoint's certificate is not valid
-	Unreachable = "unreachable" // no connection, or the connection broke
+	Unreachable = "unreachable" // the connection failed or was lost
 )
 
-// Classify says why a request has got no response: with a label, and with an error that has nothing of the
-// URL's path or of what the endpoint has sent, because that may repeat the request.
+// Classify converts a transport error into a metric label and an error that is safe to log. The returned
+// error omits the URL's path and any response data, which could echo the request.
 func Classify(err error) (label string, _ error) {
 	var private *notPublicError
 	var timeout interface{ Timeout() bool }
@@ -80,18 +79,18 @@ func Classify(err error) (label string, _ error) {
 	case errors.As(err, &private):
 		return NotPublic, private
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return Timeout, errors.New("the endpoint did not answer in time")
+		return Timeout, errors.New("the endpoint did not respond in time")
 	case errors.As(err, &certificate):
-		return Untrusted, reason("the endpoint's certificate was refused: ", certificate.Err)
+		return Untrusted, reason("the endpoint's certificate was rejected: ", certificate.Err)
 	case errors.As(err, &record):
 		return Untrusted, errors.New("the endpoint does not support TLS")
 	case errors.As(err, &network):
-		return Unreachable, reason("the endpoint was not reached: ", network)
+		return Unreachable, reason("the endpoint is unreachable: ", network)
 	}
-	return Unreachable, errors.New("the endpoint closed the connection or did not answer in HTTP")
+	return Unreachable, errors.New("the endpoint closed the connection or sent an invalid HTTP response")
 }
 
-// reason returns an error of bounded length.
+// reason returns an error that consists of a prefix and the message of err, truncated to maxReasonBytes.
 func reason(what string, err error) error {
 	text := err.Error()
 	if len(text) > maxReasonBytes {
@@ -100,7 +99,8 @@ func reason(what string, err error) error {
 	return errors.New(what + strings.ToValidUTF8(text, "�"))
 }
 
-// RetryAfter returns how long a response asks to wait, in seconds or with a date, but at most a limit.
+// RetryAfter returns the delay in a Retry-After header (RFC 9110, section 10.2.3), capped at the given
+// maximum. It accepts seconds or an HTTP date, and returns 0 if the header is missing or invalid.
 func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
 	field := h.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(field, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {

@@ -14,47 +14,44 @@ import (
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// A Webhook says where and how a tenant receives the events of its conversations. The
-// zero value means no webhook.
+// A Webhook configures the endpoint that receives a tenant's conversation events. The zero value disables
+// the webhook.
 type Webhook struct {
-	// URL receives a POST for each event. It must be https. Default: none.
+	// URL receives a POST request for each event. It must use HTTPS. Default: none.
 	URL string `toml:"url"`
-	// Secret signs the requests: "whsec_" followed by 24 to 64 bytes in base64. To
-	// change it without an interruption, set several, separated by spaces; each of them
-	// signs. Required with a URL.
+	// Secret is the signing secret: "whsec_" followed by 24 to 64 bytes in base64. To rotate it without
+	// downtime, list up to 4 secrets separated by spaces; each request is signed with all of them.
+	// Required if URL is set.
 	Secret string `toml:"secret"`
-	// InsecureHTTP allows an http URL, whose events can be read by anybody on the
-	// network path. Default: false.
+	// InsecureHTTP allows an http:// URL. Anyone on the network path can then read the events. Default:
+	// false.
 	InsecureHTTP bool `toml:"insecure_http"`
-	// InsecurePrivateAddresses allows a URL that leads to loopback, private networks and other
-	// addresses that are not public. Anybody who can choose the URL can then make this server
-	// send requests inside its own network. Default: false.
+	// InsecurePrivateAddresses allows the URL to resolve to a loopback, private or other non-public
+	// address. Anyone who controls the URL can then send requests into the server's internal network.
+	// Default: false.
 	InsecurePrivateAddresses bool `toml:"insecure_private_addresses"`
-	// Check sends every message to the URL before it is accepted, as "message.check". The
-	// answer {"refused": true, "reason": "…"} refuses it, and so do the statuses 400, 403, 413 and 422.
-	// After another error, or if there is no answer within a
-	// second, the value decides: accept or refuse. Default: none; messages are not checked. A
-	// change needs a restart.
+	// Check enables a "message.check" request before each message is accepted. The endpoint rejects a
+	// message by returning {"refused": true, "reason": "…"} or status 400, 403, 413 or 422. The value,
+	// "accept" or "refuse", decides what happens to the message after any other error or a 1-second
+	// timeout. Changing it requires a restart. Default: none; messages are not checked.
 	Check string `toml:"check"`
 }
 
 const (
 	secretPrefix = "whsec_"
-	// minKeyBytes and maxKeyBytes bound a secret, as the specification does.
+	// minKeyBytes and maxKeyBytes are the secret sizes allowed by the Standard Webhooks specification.
 	minKeyBytes = 24
 	maxKeyBytes = 64
-	// maxSecrets bounds the number of secrets. 4: an old and a new one for each of two
-	// receivers.
+	// maxSecrets allows an old and a new secret for each of two receivers.
 	maxSecrets = 4
-	// maxURLBytes bounds a URL. Practically all servers accept 2,048 bytes.
+	// maxURLBytes is the longest URL that practically all servers accept.
 	maxURLBytes = 2048
 )
 
 // Set reports whether a webhook is configured.
 func (w Webhook) Set() bool { return w.URL != "" }
 
-// Validate reports everything that is wrong, one line each. Each line begins with a
-// setting.
+// Validate returns an error with one line per problem. Each line starts with the name of the setting.
 func (w Webhook) Validate() error {
 	if w == (Webhook{}) {
 		return nil
@@ -80,21 +77,21 @@ func (w Webhook) validateURL() error {
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil:
-		return errors.New("is not a URL")
+		return errors.New("is not a valid URL")
 	case len(w.URL) > maxURLBytes:
-		return fmt.Errorf("has %d bytes; at most %d are accepted", len(w.URL), maxURLBytes)
+		return fmt.Errorf("is %d bytes long; the limit is %d", len(w.URL), maxURLBytes)
 	case u.Scheme == "http" && !w.InsecureHTTP:
-		return errors.New("is http, which anybody on the network path can read; use https, or set insecure_http to true")
+		return errors.New("uses unencrypted http; use https, or set insecure_http to true")
 	case u.Scheme != "https" && u.Scheme != "http":
-		return errors.New("must begin with https://")
+		return errors.New("must start with https://")
 	case u.Hostname() == "":
 		return errors.New("has no host")
 	case u.User != nil || u.Fragment != "":
-		return errors.New("must have no user, password or fragment: receivers authenticate deliveries by their signature")
+		return errors.New("must not contain credentials or a fragment; use the signature to authenticate requests")
 	}
 	address, err := netip.ParseAddr(u.Hostname())
 	if err == nil && !w.InsecurePrivateAddresses && !isPublic(address) {
-		return fmt.Errorf("leads to %s, which is not a public address; to allow this, set insecure_private_addresses to true", address)
+		return fmt.Errorf("points to %s, which is not a public address; to allow this, set insecure_private_addresses to true", address)
 	}
 	return nil
 }
@@ -103,18 +100,18 @@ func (w Webhook) validateURL() error {
 func (w Webhook) signers() ([]*signer.Webhook, error) {
 	secrets := strings.Fields(w.Secret)
 	if len(secrets) == 0 || len(secrets) > maxSecrets {
-		return nil, fmt.Errorf("has %d secrets; it must have 1 to %d, separated by spaces", len(secrets), maxSecrets)
+		return nil, fmt.Errorf("contains %d secrets; provide 1 to %d, separated by spaces", len(secrets), maxSecrets)
 	}
 	var all []*signer.Webhook
 	for i, s := range secrets {
 		text, ok := strings.CutPrefix(s, secretPrefix)
 		key, err := base64.StdEncoding.DecodeString(text)
 		if !ok || err != nil || len(key) < minKeyBytes || len(key) > maxKeyBytes {
-			return nil, fmt.Errorf("number %d must be %s followed by %d to %d bytes in base64", i+1, secretPrefix, minKeyBytes, maxKeyBytes)
+			return nil, fmt.Errorf("entry %d must be %s followed by %d to %d bytes in base64", i+1, secretPrefix, minKeyBytes, maxKeyBytes)
 		}
 		one, err := signer.NewWebhookRaw(key)
 		if err != nil {
-			return nil, fmt.Errorf("number %d cannot sign: %w", i+1, err)
+			return nil, fmt.Errorf("entry %d is invalid: %w", i+1, err)
 		}
 		all = append(all, one)
 	}
@@ -127,13 +124,14 @@ const (
 	checkRefuse = "refuse"
 )
 
-// Checks reports whether the webhook checks messages before they are accepted, and whether a
-// message is refused if the webhook does not answer.
+// Checks reports whether messages are sent to the webhook for approval (asked), and whether they are
+// rejected when the webhook is unavailable (required).
 func (w Webhook) Checks() (asked, required bool) {
 	return w.Set() && w.Check != "", w.Check == checkRefuse
 }
 
-// Sign adds the headers of Standard Webhooks, with which a receiver checks a request.
+// Sign sets the Standard Webhooks ID, timestamp and signature headers in h, with one signature per secret.
+// See https://www.standardwebhooks.com.
 func (w Webhook) Sign(h http.Header, id string, now time.Time, body []byte) error {
 	signers, err := w.signers()
 	if err != nil {

@@ -52,7 +52,7 @@ func (n *Node) Notices() (all []monitor.Notice) {
 		what, why, _ := strings.Cut(warning, ". ")
 		all = append(all, monitor.Notice{What: strings.TrimSuffix(what, "."), Why: why, Page: "cluster"})
 	}
-	return append(all, n.remains()...)
+	return append(all, n.personalIDNotices()...)
 }
 
 // urlPath matches a URL's path and query for redaction, because some webhook URLs embed a secret.

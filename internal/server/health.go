@@ -57,7 +57,7 @@ func (n *Node) personalIDs(tenant string) {
 	}
 }
 
-func (n *Node) remains() (all []monitor.Notice) {
+func (n *Node) personalIDNotices() (all []monitor.Notice) {
 	for _, tenant := range n.Console.Server.Tenants {
 		if _, personal := n.personal.Load(tenant); personal {
 			all = append(all, monitor.Notice{What: "User IDs in " + tenant + " look like email addresses or phone numbers", Why: personalWhy})

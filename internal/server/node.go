@@ -195,7 +195,7 @@ func keepFilesPrivate() { syscall.Umask(0o077) }
 // openHost starts the entity host and creates the components that submit calls to it.
 func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clockRight bool) (*Node, error) {
 	registry := n.Host.Registry
-	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
+	n.purger = newPurger(n.Config, n.DB, n.purgeIndexAndLog, n.Log)
 	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, bucket: n.backups.Bucket, db: n.DB, purger: n.purger, log: n.Log}
 	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.addFromPeer)
 	err := n.Host.Open(host.Config{
@@ -489,15 +489,15 @@ func (n *Node) checkRunning() error {
 	}
 }
 
-// keptForEnd is the part of shutdown_timeout reserved for finishing accepted calls after clients
+// shutdownReserve is the part of shutdown_timeout reserved for finishing accepted calls after clients
 // disconnect. It allows for a few very slow commits.
-const keptForEnd = 2 * time.Second
+const shutdownReserve = 2 * time.Second
 
 // Stop shuts down gracefully: it asks clients to reconnect, finishes accepted calls and closes the store.
 func (n *Node) Stop(ctx context.Context) error {
 	close(n.Draining)
 	n.Host.Leave()
-	listeners, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(keptForEnd, n.Config.ShutdownTimeout/2))
+	listeners, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(shutdownReserve, n.Config.ShutdownTimeout/2))
 	defer cancel()
 	n.Files.Stop()
 	n.translations.Stop()

@@ -168,8 +168,8 @@ func (p *purger) regular(at time.Time) bool {
 	return at.Sub(time.Unix(p.began, 0)).Abs() >= p.every
 }
 
-// purgeBeside purges the search index and the Raft log.
-func (n *Node) purgeBeside(ctx context.Context, regular bool) error {
+// purgeIndexAndLog purges the search index and the Raft log.
+func (n *Node) purgeIndexAndLog(ctx context.Context, regular bool) error {
 	return errors.Join(n.purgeIndex(ctx), n.Host.PurgeLog(ctx, regular))
 }
 

@@ -81,7 +81,7 @@ func (n *Node) Reload() {
 		}
 		cfg = n.latest
 	}
-	later := laterSettings(n.Config, cfg)
+	later := settingsNeedingRestart(n.Config, cfg)
 	n.latest = n.keepTenants(cfg)
 	n.shown.Store(new(n.latest))
 	n.restartDue.Store(&later)
@@ -122,11 +122,11 @@ func (n *Node) keepTenants(cfg config.Config) config.Config {
 }
 
 const (
-	// keyRest is how long key files must be unchanged before they are read, because a partly written
+	// keySettleTime is how long key files must be unchanged before they are read, because a partly written
 	// secret would look valid. Saving or copying a file takes only milliseconds.
-	keyRest = time.Second
-	// maxKeyRests limits how many times a reload waits for keyRest.
-	maxKeyRests = 10
+	keySettleTime = time.Second
+	// maxKeySettleWaits limits how many times a reload waits for keySettleTime.
+	maxKeySettleWaits = 10
 )
 
 var errBeingWritten = errors.New("the key files keep changing; send SIGHUP again when they are complete")
@@ -134,7 +134,7 @@ var errBeingWritten = errors.New("the key files keep changing; send SIGHUP again
 // awaitKeys waits for the key files to stop changing, and returns the tenants whose files never did. It
 // returns immediately if no file has changed since the last call.
 func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
-	for range maxKeyRests {
+	for range maxKeySettleWaits {
 		now := cfg.KeyFileStates()
 		changing = map[string]bool{}
 		for tenant, state := range now {
@@ -145,7 +145,7 @@ func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 		if n.keyFiles = now; len(changing) == 0 {
 			break
 		}
-		n.pause(keyRest)
+		n.pause(keySettleTime)
 	}
 	return changing
 }
@@ -222,9 +222,9 @@ func (n *Node) reloadLog(c config.Log) {
 	}
 }
 
-// laterSettings returns the keys of changed settings that require a restart. An added or removed tenant is
+// settingsNeedingRestart returns the keys of changed settings that require a restart. An added or removed tenant is
 // reported as the single key "tenants.NAME".
-func laterSettings(old, new config.Config) []string {
+func settingsNeedingRestart(old, new config.Config) []string {
 	var keys []string
 	before, after := config.Flat(old), config.Flat(new)
 	for _, values := range []map[string]string{before, after} {

@@ -25,8 +25,8 @@ const (
 	// diskSize fits two copies of the store after a one-hour run. The image is sparse, so only written
 	// blocks use memory.
 	diskSize = "2G"
-	// askFor is the timeout for a status request.
-	askFor = time.Second
+	// statusTimeout is the timeout for a status request.
+	statusTimeout = time.Second
 )
 
 // settings force frequent flushes, and keep the Raft log so short that a node needs a full copy of the
@@ -114,7 +114,7 @@ func (n *node) join(member *node) {
 
 // status returns the node's cluster status, or the zero value if it does not respond.
 func (n *node) status() (s cluster.Status) {
-	ctx, cancel := context.WithTimeout(n.testbed.ctx, askFor)
+	ctx, cancel := context.WithTimeout(n.testbed.ctx, statusTimeout)
 	defer cancel()
 	if n.Cluster(ctx, httpapi.ClusterRequest{}, &s) != nil {
 		return cluster.Status{}

@@ -168,7 +168,7 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 	if err != nil {
 		return err
 	}
-	shown := l.plan.Progress.Running("endless answers", loadtest.Stragglers, nil)
+	shown := l.plan.Progress.Running("endless answers", loadtest.DrainTimeout, nil)
 	if err := l.forEach(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		if err := a.ask(ctx, l.run, "never stop"); err != nil {
@@ -192,7 +192,7 @@ func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) e
 		if err := a.Call(ctx, "Assistants.Stop", stop, &pb.StopAnswerResponse{}); err != nil {
 			return err
 		}
-		return a.await(ctx, loadtest.Stragglers, pb.Generated_STOPPED, func(text string) bool { return strings.HasPrefix(counted(len(text)), text) })
+		return a.await(ctx, loadtest.DrainTimeout, pb.Generated_STOPPED, func(text string) bool { return strings.HasPrefix(counted(len(text)), text) })
 	}); err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (
 		if err := l.askers[n].ask(ctx, l.run, fmt.Sprint("count to ", pieces)); err != nil {
 			return err
 		}
-		return l.askers[n].await(ctx, 4*takes+loadtest.Stragglers, pb.Generated_COMPLETE, func(text string) bool { return text == want })
+		return l.askers[n].await(ctx, 4*takes+loadtest.DrainTimeout, pb.Generated_COMPLETE, func(text string) bool { return text == want })
 	}); err != nil {
 		return v, err
 	}
@@ -272,7 +272,7 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	a.mu.Lock()
 	a.stream = &answerStream{asked: time.Now(), ended: make(chan struct{})}
 	a.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.DrainTimeout)
 	defer cancel()
 	sent := &pb.SendResponse{}
 	err := a.Call(ctx, "Messages.Send", &pb.SendRequest{

@@ -283,7 +283,7 @@ func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) er
 
 // send sends a message and returns its event once the recipient receives it.
 func (p *userPair) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
+	ctx, cancel := context.WithTimeout(ctx, loadtest.DrainTimeout)
 	defer cancel()
 	sent := &pb.SendResponse{}
 	if err := p.clients[0].Call(ctx, "Messages.Send", &pb.SendRequest{ConversationId: p.conversation, Content: content}, sent); err != nil {

@@ -137,7 +137,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 
 // stop stops the server and deletes its store.
 func (s *server) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), loadtest.Stragglers)
+	ctx, cancel := context.WithTimeout(context.Background(), loadtest.DrainTimeout)
 	defer cancel()
 	err := s.host.Stop(ctx)
 	if s.index != nil {

@@ -168,9 +168,9 @@ func (s *Snapshot) belongs(pid int, servers []int) bool {
 }
 
 const (
-	// spoiledAbove is the share of CPU used by other programs that triggers a warning, because the effect
+	// contentionThreshold is the share of CPU used by other programs that triggers a warning, because the effect
 	// exceeds run-to-run noise.
-	spoiledAbove = 2 * result.NoisePercent / 100.0
+	contentionThreshold = 2 * result.NoisePercent / 100.0
 	// minSeconds is the shortest period that can be attributed at tick resolution.
 	minSeconds = 0.5
 	// maxNames limits the programs listed in a warning.
@@ -200,10 +200,10 @@ func (u *CPUUsage) Warnings() (all []string) {
 		return nil
 	}
 	const so = " This lowers throughput and raises latency."
-	if u.foreign > spoiledAbove*u.capacity {
+	if u.foreign > contentionThreshold*u.capacity {
 		all = append(all, fmt.Sprintf("Other programs used %.0f%% of the CPU%s.%s Rerun the test on an idle machine.", 100*u.foreign/u.capacity, u.names(), so))
 	}
-	if u.stolen > spoiledAbove*u.capacity {
+	if u.stolen > contentionThreshold*u.capacity {
 		all = append(all, fmt.Sprintf("The hypervisor gave %.0f%% of the CPU to other virtual machines.%s", 100*u.stolen/u.capacity, so))
 	}
 	if u.load > 0.9*u.seconds && u.server > 0 && u.load > u.server {

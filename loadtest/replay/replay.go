@@ -46,8 +46,8 @@ const (
 	maxConnected = 80
 	// dialAgain is the pause after a connection error.
 	dialAgain = time.Second
-	// mayor is the user who creates the groups.
-	mayor = "town"
+	// groupOwner is the user who creates the groups.
+	groupOwner = "town"
 )
 
 // Run replays the logs concurrently until they end or ctx is canceled. Cancellation is not an error.
@@ -119,7 +119,7 @@ func (r *dayReplay) run(ctx context.Context, log string) error {
 
 // createGroup creates the group and makes the visitors join it.
 func (r *dayReplay) createGroup(ctx context.Context, name string) error {
-	founder, err := r.dial(ctx, mayor)
+	founder, err := r.dial(ctx, groupOwner)
 	if err != nil {
 		return err
 	}

@@ -86,19 +86,19 @@ func withoutControls(text []byte) []byte {
 }
 
 const (
-	// mostOfAList limits the metrics, series and settings in a file, because comparing them takes
+	// maxListLen limits the metrics, series and settings in a file, because comparing them takes
 	// quadratic time. The largest workload has 60.
-	mostOfAList = 1000
-	// mostLatencies limits the histograms in a file. Each takes 190 KB of memory.
-	mostLatencies = 50
+	maxListLen = 1000
+	// maxHistograms limits the histograms in a file. Each takes 190 KB of memory.
+	maxHistograms = 50
 )
 
 func (r *Result) check() error {
 	if len(r.Figures) == 0 {
 		return errors.New("it has no metrics")
 	}
-	if max(len(r.Figures), len(r.Series), len(r.Settings), len(r.Environment)) > mostOfAList {
-		return fmt.Errorf("a list has more than %d entries", mostOfAList)
+	if max(len(r.Figures), len(r.Series), len(r.Settings), len(r.Environment)) > maxListLen {
+		return fmt.Errorf("a list has more than %d entries", maxListLen)
 	}
 	seen := map[string]bool{}
 	for _, f := range r.Figures {
@@ -116,8 +116,8 @@ type Latencies []Latency
 // UnmarshalJSON implements json.Unmarshaler. It checks the list's length before allocating any histograms.
 func (all *Latencies) UnmarshalJSON(text []byte) error {
 	var each []struct{}
-	if err := json.Unmarshal(text, &each); err != nil || len(each) > mostLatencies {
-		return fmt.Errorf("latencies must be a list of at most %d histograms", mostLatencies)
+	if err := json.Unmarshal(text, &each); err != nil || len(each) > maxHistograms {
+		return fmt.Errorf("latencies must be a list of at most %d histograms", maxHistograms)
 	}
 	return json.Unmarshal(text, (*[]Latency)(all))
 }

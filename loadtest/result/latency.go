@@ -81,8 +81,8 @@ func (h Histogram) MarshalJSON() ([]byte, error) {
 	return json.Marshal(pairs)
 }
 
-// mostOfOneTime limits a decoded bucket count, so that the total cannot overflow.
-const mostOfOneTime = 1 << 40
+// maxBucketCount limits a decoded bucket count, so that the total cannot overflow.
+const maxBucketCount = 1 << 40
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (h *Histogram) UnmarshalJSON(text []byte) error {
@@ -92,7 +92,7 @@ func (h *Histogram) UnmarshalJSON(text []byte) error {
 	}
 	*h = Histogram{}.Plus(Histogram{})
 	for _, p := range pairs {
-		if p[0] < 0 || p[1] < 1 || p[1] > mostOfOneTime || h.RecordValues(p[0], p[1]) != nil {
+		if p[0] < 0 || p[1] < 1 || p[1] > maxBucketCount || h.RecordValues(p[0], p[1]) != nil {
 			return fmt.Errorf("invalid histogram bucket: %d samples at %d µs", p[1], p[0])
 		}
 	}

@@ -73,7 +73,7 @@ type DoRequest struct {
 	CounterId     uint64                 `protobuf:"varint,1,opt,name=counter_id,json=counterId,proto3" json:"counter_id,omitempty"`
 	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Acts          []*Act                 `protobuf:"bytes,3,rep,name=acts,proto3" json:"acts,omitempty"`
-	Light         Light                  `protobuf:"varint,4,opt,name=light,proto3,enum=kith.test.Light" json:"light,omitempty"` // For the pace of the host; no act looks at it.
+	Light         Light                  `protobuf:"varint,4,opt,name=light,proto3,enum=kith.test.Light" json:"light,omitempty"` // Used only to test the host's pacing.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -613,7 +613,7 @@ func (x *SumResponse) GetSum() uint64 {
 	return 0
 }
 
-// JudgeRequest asks somebody outside what they think of a word.
+// JudgeRequest asks an external server for a verdict on a word.
 type JudgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Word          string                 `protobuf:"bytes,1,opt,name=word,proto3" json:"word,omitempty"`
@@ -746,7 +746,7 @@ func (x *ToldRequest) GetActs() []*Act {
 	return nil
 }
 
-// DoResponse has a number and a text for each act that has something to say.
+// DoResponse collects the results of the acts, in order.
 type DoResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Numbers       []uint64               `protobuf:"varint,1,rep,packed,name=numbers,proto3" json:"numbers,omitempty"`
@@ -799,7 +799,7 @@ func (x *DoResponse) GetTexts() []string {
 	return nil
 }
 
-// Act is one thing that a program does.
+// Act is one instruction of a test program.
 type Act struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to What:
@@ -1185,31 +1185,31 @@ type Act_Put struct {
 }
 
 type Act_Delete struct {
-	Delete string `protobuf:"bytes,2,opt,name=delete,proto3,oneof"` // The count of a key.
+	Delete string `protobuf:"bytes,2,opt,name=delete,proto3,oneof"` // Deletes a key's count.
 }
 
 type Act_Add struct {
-	Add string `protobuf:"bytes,3,opt,name=add,proto3,oneof"` // 1 to the count of a key, which it replies.
+	Add string `protobuf:"bytes,3,opt,name=add,proto3,oneof"` // Increments a key's count and returns it.
 }
 
 type Act_Get struct {
-	Get string `protobuf:"bytes,4,opt,name=get,proto3,oneof"` // Replies the count of a key; 0: there is none.
+	Get string `protobuf:"bytes,4,opt,name=get,proto3,oneof"` // Returns a key's count, or 0.
 }
 
 type Act_Scan struct {
-	Scan string `protobuf:"bytes,5,opt,name=scan,proto3,oneof"` // Replies the keys with a prefix, in order.
+	Scan string `protobuf:"bytes,5,opt,name=scan,proto3,oneof"` // Returns the keys with a prefix, in order.
 }
 
 type Act_Sum struct {
-	Sum bool `protobuf:"varint,6,opt,name=sum,proto3,oneof"` // Replies the sum of all counts, a Derived.
+	Sum bool `protobuf:"varint,6,opt,name=sum,proto3,oneof"` // Returns the sum of all counts, a Derived.
 }
 
 type Act_Say struct {
-	Say string `protobuf:"bytes,7,opt,name=say,proto3,oneof"` // Emits Said; replies its seq.
+	Say string `protobuf:"bytes,7,opt,name=say,proto3,oneof"` // Emits Said; returns its seq.
 }
 
 type Act_Note struct {
-	Note uint64 `protobuf:"varint,8,opt,name=note,proto3,oneof"` // Emits Noted about the Said at a seq; replies its seq.
+	Note uint64 `protobuf:"varint,8,opt,name=note,proto3,oneof"` // Emits Noted about the Said at a seq; returns its seq.
 }
 
 type Act_Signal struct {
@@ -1221,7 +1221,7 @@ type Act_Rewrite struct {
 }
 
 type Act_Quote struct {
-	Quote uint64 `protobuf:"varint,11,opt,name=quote,proto3,oneof"` // Replies what the Said at a seq says.
+	Quote uint64 `protobuf:"varint,11,opt,name=quote,proto3,oneof"` // Returns the text of the Said at this seq.
 }
 
 type Act_Tell struct {
@@ -1233,15 +1233,15 @@ type Act_Panic struct {
 }
 
 type Act_Refuse struct {
-	Refuse uint32 `protobuf:"varint,14,opt,name=refuse,proto3,oneof"` // With this code.
+	Refuse uint32 `protobuf:"varint,14,opt,name=refuse,proto3,oneof"` // Fails with this error code.
 }
 
 type Act_Read struct {
-	Read uint32 `protobuf:"varint,15,opt,name=read,proto3,oneof"` // That many rows.
+	Read uint32 `protobuf:"varint,15,opt,name=read,proto3,oneof"` // Reads this many rows.
 }
 
 type Act_Write struct {
-	Write uint32 `protobuf:"varint,16,opt,name=write,proto3,oneof"` // That many rows.
+	Write uint32 `protobuf:"varint,16,opt,name=write,proto3,oneof"` // Writes this many rows.
 }
 
 type Act_Grant struct {
@@ -1249,15 +1249,15 @@ type Act_Grant struct {
 }
 
 type Act_Now struct {
-	Now bool `protobuf:"varint,18,opt,name=now,proto3,oneof"` // Replies the time of the Step, unix milliseconds.
+	Now bool `protobuf:"varint,18,opt,name=now,proto3,oneof"` // Returns the time of the Step, unix milliseconds.
 }
 
 type Act_RewriteAsNote struct {
-	RewriteAsNote uint64 `protobuf:"varint,19,opt,name=rewrite_as_note,json=rewriteAsNote,proto3,oneof"` // Rewrites a Said by a Noted, which no feature may.
+	RewriteAsNote uint64 `protobuf:"varint,19,opt,name=rewrite_as_note,json=rewriteAsNote,proto3,oneof"` // Rewrites a Said as a Noted, which is a bug.
 }
 
 type Act_Mutate struct {
-	Mutate string `protobuf:"bytes,20,opt,name=mutate,proto3,oneof"` // Changes a frozen row, which no feature may.
+	Mutate string `protobuf:"bytes,20,opt,name=mutate,proto3,oneof"` // Modifies a cached row in place, which is a bug.
 }
 
 type Act_Later struct {
@@ -1265,11 +1265,11 @@ type Act_Later struct {
 }
 
 type Act_Cancel struct {
-	Cancel string `protobuf:"bytes,22,opt,name=cancel,proto3,oneof"` // The timer of a key.
+	Cancel string `protobuf:"bytes,22,opt,name=cancel,proto3,oneof"` // Cancels the timer with this key.
 }
 
 type Act_Cut struct {
-	Cut string `protobuf:"bytes,23,opt,name=cut,proto3,oneof"` // The counts of all keys with a prefix.
+	Cut string `protobuf:"bytes,23,opt,name=cut,proto3,oneof"` // Deletes the counts of all keys with this prefix.
 }
 
 type Act_Drop struct {
@@ -1277,7 +1277,7 @@ type Act_Drop struct {
 }
 
 type Act_GoOn struct {
-	GoOn *Tell `protobuf:"bytes,25,opt,name=go_on,json=goOn,proto3,oneof"` // A Continue.
+	GoOn *Tell `protobuf:"bytes,25,opt,name=go_on,json=goOn,proto3,oneof"` // Calls Continue.
 }
 
 type Act_Mark struct {
@@ -1285,15 +1285,15 @@ type Act_Mark struct {
 }
 
 type Act_Recall struct {
-	Recall string `protobuf:"bytes,27,opt,name=recall,proto3,oneof"` // Replies the revision of one, as it is seen.
+	Recall string `protobuf:"bytes,27,opt,name=recall,proto3,oneof"` // Returns the visible revision of a Mark row.
 }
 
 type Act_Ask struct {
-	Ask uint64 `protobuf:"varint,28,opt,name=ask,proto3,oneof"` // Replies the sum of another counter.
+	Ask uint64 `protobuf:"varint,28,opt,name=ask,proto3,oneof"` // Returns the sum of another counter.
 }
 
 type Act_Last struct {
-	Last string `protobuf:"bytes,29,opt,name=last,proto3,oneof"` // Emits Said as the last event that ann hears.
+	Last string `protobuf:"bytes,29,opt,name=last,proto3,oneof"` // Emits Said as the last event that ann receives.
 }
 
 type Act_Whisper struct {
@@ -1301,15 +1301,15 @@ type Act_Whisper struct {
 }
 
 type Act_Log struct {
-	Log bool `protobuf:"varint,32,opt,name=log,proto3,oneof"` // Replies the seqs of the log, oldest first.
+	Log bool `protobuf:"varint,32,opt,name=log,proto3,oneof"` // Returns the seqs of the log, oldest first.
 }
 
 type Act_AskMany struct {
-	AskMany *AskedMany `protobuf:"bytes,33,opt,name=ask_many,json=askMany,proto3,oneof"` // Replies the sums of other counters, asked at once; 0 for one that refuses.
+	AskMany *AskedMany `protobuf:"bytes,33,opt,name=ask_many,json=askMany,proto3,oneof"` // Returns the sums of other counters using AskAll, with 0 for an error.
 }
 
 type Act_Judge struct {
-	Judge string `protobuf:"bytes,34,opt,name=judge,proto3,oneof"` // Replies what somebody outside thinks of a word.
+	Judge string `protobuf:"bytes,34,opt,name=judge,proto3,oneof"` // Returns an external server's verdict on a word.
 }
 
 func (*Act_Put) isAct_What() {}
@@ -1422,7 +1422,7 @@ func (x *AskedMany) GetCounterIds() []uint64 {
 	return nil
 }
 
-// LaterRun has a program run at a time.
+// LaterRun schedules a program with a timer.
 type LaterRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -1644,8 +1644,8 @@ type Tell struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CounterId     uint64                 `protobuf:"varint,1,opt,name=counter_id,json=counterId,proto3" json:"counter_id,omitempty"`
 	Acts          []*Act                 `protobuf:"bytes,2,rep,name=acts,proto3" json:"acts,omitempty"`
-	Tenant        uint32                 `protobuf:"varint,3,opt,name=tenant,proto3" json:"tenant,omitempty"`               // 0: the teller's.
-	ToUser        bool                   `protobuf:"varint,4,opt,name=to_user,json=toUser,proto3" json:"to_user,omitempty"` // A kind that does not run Told.
+	Tenant        uint32                 `protobuf:"varint,3,opt,name=tenant,proto3" json:"tenant,omitempty"`               // Zero means the sender's tenant.
+	ToUser        bool                   `protobuf:"varint,4,opt,name=to_user,json=toUser,proto3" json:"to_user,omitempty"` // Sends to a user entity, which does not support Told.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1806,12 +1806,12 @@ func (x *Mark) GetRevision() uint64 {
 	return 0
 }
 
-// Grant says what a user may read and that they hear. Who has none reads
-// everything and hears nothing. By user number.
+// Grant sets a user's read scope and adds them to the audience. A user without a Grant can read
+// everything, but receives no live events.
 type Grant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // By which they sign; 0: they do not.
+	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // The user's author number, or 0 for none.
 	Readable      []*Span                `protobuf:"bytes,3,rep,name=readable,proto3" json:"readable,omitempty"`
 	Hidden        []uint64               `protobuf:"varint,4,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1928,7 +1928,7 @@ func (x *Span) GetThrough() uint64 {
 	return 0
 }
 
-// Signer is the table of user ids by the numbers by which they sign.
+// Signer maps author numbers to user ids.
 type Signer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2017,7 +2017,7 @@ func (x *Said) GetText() string {
 	return ""
 }
 
-// Noted is about a Said, which it does not store.
+// Noted refers to a Said, which is joined on delivery.
 type Noted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -2117,10 +2117,10 @@ func (x *Pinged) GetText() string {
 type LookRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CounterId     uint64                 `protobuf:"varint,1,opt,name=counter_id,json=counterId,proto3" json:"counter_id,omitempty"`
-	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Replies the seqs of messages below it, newest first.
-	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`   // Of messages above it, oldest first.
+	Before        uint64                 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // Returns the seqs of messages below it, newest first.
+	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`   // Returns the seqs of messages above it, oldest first.
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	Acts          []*Act                 `protobuf:"bytes,5,rep,name=acts,proto3" json:"acts,omitempty"` // Those that only read.
+	Acts          []*Act                 `protobuf:"bytes,5,rep,name=acts,proto3" json:"acts,omitempty"` // Read-only acts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -8,9 +8,9 @@ import (
 	"kith/actors/user"
 )
 
-// tracesBatch is the number of rows that one Step scans for related entities. Every policy allows a Step
+// relatedEntitiesBatch is the number of rows that one Step scans for related entities. Every policy allows a Step
 // to send this many tells.
-const tracesBatch = 200
+const relatedEntitiesBatch = 200
 
 // beginErasure marks the user as erased, so that they can no longer be found or contacted. Later Steps
 // delete their data in batches.
@@ -34,7 +34,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	if account.ErasedAt == 0 || account.Done {
 		return resp, nil
 	}
-	places, next := tx.RelatedEntities(req.UserId, req.After, tracesBatch)
+	places, next := tx.RelatedEntities(req.UserId, req.After, relatedEntitiesBatch)
 	for _, to := range places {
 		user.PropagateErasure(tx, to)
 	}

@@ -30,7 +30,7 @@ func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error
 	}
 	account, _ := user.Accounts.Get(v)
 	return &pb.GetAccountResponse{
-		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleLife(v, account)), DefaultIdleDays: inDays(defaultIdleTTL.Of(v)),
+		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleTTL(v, account)), DefaultIdleDays: inDays(defaultIdleTTL.Of(v)),
 	}, nil
 }
 
@@ -59,8 +59,8 @@ func setIdleDays(tx *entity.Tx, req *pb.SetIdleDaysRequest) (*pb.SetIdleDaysResp
 	return &pb.SetIdleDaysResponse{}, nil
 }
 
-// idleLife returns how long the account may be inactive before it is deleted.
-func idleLife(v entity.Viewer, account *pb.Account) time.Duration {
+// idleTTL returns how long the account may be inactive before it is deleted.
+func idleTTL(v entity.Viewer, account *pb.Account) time.Duration {
 	if account.GetIdleDays() != 0 {
 		return time.Duration(account.IdleDays) * day
 	}
@@ -95,7 +95,7 @@ func onUserCreated(tx *entity.Tx, _ *pb.UserCreated) error {
 func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
-	if kept := idleLife(tx, account); kept != policy.Unlimited {
+	if kept := idleTTL(tx, account); kept != policy.Unlimited {
 		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.ExpireIdleRequest{})
 	} else {
 		tx.CancelTimer(nil, &pb.ExpireIdleRequest{})
@@ -113,7 +113,7 @@ func applyIdlePolicy(tx *entity.Tx) {
 // deadlines, because the timer may fire early and the policy or clock may have changed.
 func expireIdle(tx *entity.Tx, req *pb.ExpireIdleRequest) (*pb.ExpireIdleResponse, error) {
 	resp, account := &pb.ExpireIdleResponse{}, user.Accounts.Edit(tx)
-	kept := idleLife(tx, account)
+	kept := idleTTL(tx, account)
 	if account.CreatedAt == 0 || kept == policy.Unlimited {
 		return resp, nil
 	}

@@ -85,7 +85,7 @@ func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Tim
 	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-maxAge, 0, 0)) {
 		return nil, born, errInvalidBirthDate
 	}
-	least, err := leastAgeIn(tx, country)
+	least, err := minAgeIn(tx, country)
 	if err != nil {
 		return nil, born, err
 	}

@@ -13,8 +13,8 @@ var byCountry = policy.NewBool("min_age_by_country", false, policy.Setting[bool]
 	About: "asks users for their country and raises min_age to that country's age of digital consent: up to 16 in the European Economic " +
 		"Area, and 14 in China and South Korea. The country is not stored. This does not apply to a token's birthdate claim."})
 
-// leastAgeIn returns the minimum age for residents of country, or min_age if country is empty.
-func leastAgeIn(v entity.Viewer, country string) (int, error) {
+// minAgeIn returns the minimum age for residents of country, or min_age if country is empty.
+func minAgeIn(v entity.Viewer, country string) (int, error) {
 	if country == "" || !byCountry.Of(v) {
 		return user.MinAge.Of(v), nil
 	}

@@ -17,10 +17,10 @@ import (
 const (
 	// maxItems limits the items in an album, so that a single Step or query can read them all.
 	maxItems = 500
-	// maxItemsOfGuest limits the items that a user can add to another user's album, so that one
+	// maxItemsPerContributor limits the items that a user can add to another user's album, so that one
 	// contributor cannot fill it.
-	maxItemsOfGuest = maxItems / 5
-	maxCaptionChars = 300
+	maxItemsPerContributor = maxItems / 5
+	maxCaptionChars        = 300
 )
 
 func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, error) {
@@ -37,8 +37,8 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 		return nil, errInvalidAlbumItemCount.With(conversation.MaxAlbumItemsPerCall)
 	case len(all)+n > maxItems:
 		return nil, errAlbumFull.With(maxItems)
-	case !a.isCreator() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsOfGuest:
-		return nil, errTooManyAlbumContributions.With(maxItemsOfGuest)
+	case !a.isCreator() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsPerContributor:
+		return nil, errTooManyAlbumContributions.With(maxItemsPerContributor)
 	}
 	added, err := accept(tx, req.Seq, req.Items)
 	if err != nil {

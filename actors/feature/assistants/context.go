@@ -23,8 +23,8 @@ const (
 	maxThreads, maxComments, maxEffort = 100, 100, 800
 	// maxDates limits how many dates of a meetup are sent to the model.
 	maxDates = 4
-	// maxTurns and maxTalkBytes limit the chat history that is sent to the model.
-	maxTurns, maxTalkBytes = 10, 16 << 10
+	// maxTurns and maxHistoryBytes limit the chat history that is sent to the model.
+	maxTurns, maxHistoryBytes = 10, 16 << 10
 )
 
 // visibleMessage is a message that the caller may read.
@@ -74,7 +74,7 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 // turns pairs each answer in talked with its question. The input is newest first, and the result is oldest
 // first.
 func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMessage) (all []*pb.HistoryTurn) {
-	room := maxTalkBytes
+	room := maxHistoryBytes
 	for _, answer := range talked {
 		label := answer.sent.Generated
 		i := slices.IndexFunc(talked, func(s visibleMessage) bool { return s.Seq == answer.sent.ReplyTo })

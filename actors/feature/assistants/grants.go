@@ -17,8 +17,8 @@ const (
 	maxGrants = 20
 	// maxChosen limits the messages in one grant to a page of search results.
 	maxChosen = 50
-	// maxGrant is the longest lifetime of a grant. onceWithin is the lifetime of a single-use grant.
-	maxGrant, onceWithin = 30 * day, 10 * time.Minute
+	// maxGrant is the longest lifetime of a grant. singleUseTTL is the lifetime of a single-use grant.
+	maxGrant, singleUseTTL = 30 * day, 10 * time.Minute
 )
 
 var grants = entity.TableBy[pb.GrantKey]()
@@ -64,7 +64,7 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 	case lasts > maxGrant:
 		return nil, entity.ErrFieldInvalid.With("seconds", "must not exceed 30 days")
 	case lasts == 0:
-		lasts = onceWithin
+		lasts = singleUseTTL
 	}
 	g := &pb.Grant{Assistant: a.UserId, Scope: req.Scope, Until: tx.Now().Add(lasts).UnixMilli(), Once: req.Seconds == 0}
 	isID := func(n uint64) bool { return n > 0 && n < 1<<entity.NumberBits }

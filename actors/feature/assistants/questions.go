@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// maxOpenOfOne limits one member's unfinished answers in a conversation. maxOpen limits the total for
+	// maxOpenPerMember limits one member's unfinished answers in a conversation. maxOpen limits the total for
 	// all members.
-	maxOpenOfOne, maxOpen = 4, 32
+	maxOpenPerMember, maxOpen = 4, 32
 	// maxTextPage limits a Text response, in bytes. JSON escaping can make it six times larger.
 	maxTextPage = 12 << 10
 )
@@ -90,7 +90,7 @@ func requireRoom(tx *entity.Tx, me *pb.Member) error {
 			own++
 		}
 	}
-	if own >= maxOpenOfOne || all >= maxOpen {
+	if own >= maxOpenPerMember || all >= maxOpen {
 		return errTooManyOpenAnswers
 	}
 	return nil

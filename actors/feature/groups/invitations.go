@@ -61,7 +61,7 @@ func chargeInvitations(tx *entity.Tx, users []string) error {
 	if len(users) > 0 && conversation.HidesMembers(tx) {
 		useChannelQuota(tx, len(users))
 	}
-	return spend(tx, len(users))
+	return spendInvitationQuota(tx, len(users))
 }
 
 // chargeAllNamed replaces chargeInvitations for callers who cannot see the member list, because the number
@@ -72,7 +72,7 @@ func chargeAllNamed(tx *entity.Tx, named int) error {
 		return errChannelInvitationLimitReached
 	}
 	useChannelQuota(tx, named)
-	return spend(tx, named)
+	return spendInvitationQuota(tx, named)
 }
 
 func channelQuota(tx *entity.Tx) user.DailyQuota {

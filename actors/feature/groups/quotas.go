@@ -63,8 +63,8 @@ func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	return nil
 }
 
-// spend charges n invitations to the caller's daily quota. It runs on the conversation.
-func spend(tx *entity.Tx, n int) error {
+// spendInvitationQuota charges n invitations to the caller's daily quota. It runs on the conversation.
+func spendInvitationQuota(tx *entity.Tx, n int) error {
 	if ok, err := user.SpendQuota(tx, "invitations", user.DailyQuota(maxInvited.Of(tx)), n); ok || err != nil {
 		return err
 	}

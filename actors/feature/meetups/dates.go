@@ -22,8 +22,8 @@ const (
 	// how long RSVPs are stored, and the risk that time zone rules change in the meantime.
 	maxSeries = 366 * day
 	maxAhead  = 2 * 366 * day
-	// maxDate is the maximum duration of one date, long enough for a trip.
-	maxDate = 14 * day
+	// maxDateDuration is the maximum duration of one date, long enough for a trip.
+	maxDateDuration = 14 * day
 	// startGrace allows creating a meetup that has just started.
 	startGrace = time.Hour
 )
@@ -70,8 +70,8 @@ func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err
 	case err != nil:
 	case !ends.After(starts):
 		err = errMeetupEndsBeforeStart
-	case ends.Sub(starts) > maxDate:
-		err = errMeetupTooLong.With(int(maxDate / day))
+	case ends.Sub(starts) > maxDateDuration:
+		err = errMeetupTooLong.With(int(maxDateDuration / day))
 	case now.Sub(starts) > startGrace || !ends.After(now):
 		err = errMeetupInPast
 	case starts.Sub(now) > maxAhead:

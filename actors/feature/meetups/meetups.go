@@ -88,15 +88,15 @@ const (
 	// neighborhood but not a building.
 	areaResolution = 8
 
-	// maxComing limits a tribe's upcoming meetups, and matches Discord's limit. Meetups with a restricted
+	// maxUpcoming limits a tribe's upcoming meetups, and matches Discord's limit. Meetups with a restricted
 	// audience are counted separately, because moderators cannot delete them.
-	maxComing = 100
+	maxUpcoming = 100
 	// maxOpen limits a tribe's upcoming, recently ended and recently canceled meetups combined. Every List
 	// call scans them.
 	maxOpen = 300
 	// maxOpenOfMember limits one member's share of maxOpen. Moderators are exempt.
 	maxOpenOfMember = 20
-	// keptForModerators is the number of slots in maxComing and maxOpen that are reserved for moderators.
+	// keptForModerators is the number of slots in maxUpcoming and maxOpen that are reserved for moderators.
 	keptForModerators = 20
 	// keptForFirsts is the number of additional slots reserved for members who have no open meetup.
 	keptForFirsts = 20
@@ -171,7 +171,7 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	switch {
 	case own >= maxOpenOfMember && !moderates:
 		return errTooManyOwnMeetups.With(maxOpenOfMember)
-	case coming >= maxComing || all >= maxOpen:
+	case coming >= maxUpcoming || all >= maxOpen:
 		return errTooManyMeetups
 	}
 	return nil

@@ -181,18 +181,18 @@ func notifyPage(tx *entity.Tx, req *pb.NotifyAttendeesRequest) (*pb.NotifyAttend
 	switch {
 	case len(next.Dates) == 0:
 	case req.Why == pb.PostNotice_RESCHEDULED:
-		tx.TellAt(walkOf(next), tx.Soon(), next)
+		tx.TellAt(scanTimerKey(next), tx.Soon(), next)
 	case req.Unseat:
-		tx.TellAtAnonymous(walkOf(next), tx.Soon(), next)
+		tx.TellAtAnonymous(scanTimerKey(next), tx.Soon(), next)
 	default: // Other notices are sent once per date, so they need no deduplication.
 		tx.Continue(next)
 	}
 	return &pb.NotifyAttendeesResponse{}, nil
 }
 
-// walkOf returns the timer key for an attendee scan that the organizer can trigger repeatedly. A new scan
+// scanTimerKey returns the timer key for an attendee scan that the organizer can trigger repeatedly. A new scan
 // with the same reason and dates replaces the pending one.
-func walkOf(req *pb.NotifyAttendeesRequest) entity.Key {
+func scanTimerKey(req *pb.NotifyAttendeesRequest) entity.Key {
 	dates := uint64(0)
 	for _, number := range req.Dates {
 		dates |= 1 << number // maxDates fits in 64 bits.

@@ -43,16 +43,16 @@ func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	case access.Asked || access.Refused:
 		accessRows.Put(tx, key, access)
 		if !known {
-			trace(tx, id)
+			recordDataLocation(tx, id)
 		}
 	case known:
 		accessRows.Delete(tx, key)
 	}
 }
 
-// trace records this page as a data location on a user's entity, so that erasing the user also deletes
+// recordDataLocation records this page as a data location on a user's entity, so that erasing the user also deletes
 // their rows here.
-func trace(tx *entity.Tx, id string) {
+func recordDataLocation(tx *entity.Tx, id string) {
 	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LinkPageRequest{UserId: id, ConversationId: tx.Self().ID})
 }
 
@@ -154,7 +154,7 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 	me := tx.Caller().User
 	left, key := dropFollower(tx, me), accessKey(tx, me)
 	if !left && !accessRows.Has(tx, key) {
-		trace(tx, me) // The page stores this call's request ID, which erasure must find.
+		recordDataLocation(tx, me) // The page stores this call's request ID, which erasure must find.
 	}
 	access := accessRows.Edit(tx, key)
 	access.Asked = false

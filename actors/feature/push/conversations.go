@@ -200,7 +200,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 		} else if sent.Edited != 0 {
 			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
 		}
-		if !hearsOf(v, me, seq) {
+		if !getsRetraction(v, me, seq) {
 			resp.Unheard = append(resp.Unheard, seq)
 		}
 	}
@@ -227,8 +227,8 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	return resp, nil
 }
 
-// hearsOf reports whether the member would get a retraction if the message at seq were deleted.
-func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
+// getsRetraction reports whether the member would get a retraction if the message at seq were deleted.
+func getsRetraction(v *entity.View, me *pb.Member, seq uint64) bool {
 	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
 }
 

@@ -42,11 +42,11 @@ const (
 	updateBytes = 1 << 20
 	// readBatch is the number of new events read between checks of updateBytes.
 	readBatch = 64
-	// shareBytes limits the space that one message takes in a row, and with it the cost of an edit. It is
+	// maxMessageRowBytes limits the space that one message takes in a row, and with it the cost of an edit. It is
 	// enough for a long article. A message that exceeds it is listed under anyTerm, which matches every
 	// word in the bucket. A per-row limit would leak information about hidden messages (decision 300).
-	shareBytes = 512
-	anyTerm    = ""
+	maxMessageRowBytes = 512
+	anyTerm            = ""
 	// postingBytes is the overhead of a posting, excluding the term itself.
 	postingBytes = 3
 )
@@ -130,7 +130,7 @@ type indexUpdate struct {
 type block struct {
 	postings
 	entered  offsetSet
-	unlisted [buckets]offsetSet // messages that exceed shareBytes
+	unlisted [buckets]offsetSet // messages that exceed maxMessageRowBytes
 	changed  offsetSet          // messages to remove from the stored rows
 	rows     *[buckets][]byte   // the stored rows; nil if changed is empty
 }
@@ -215,7 +215,7 @@ func (b *block) addText(text *text.Terms, seq uint64) {
 	var taken [buckets]int
 	for i := range text.Len() {
 		term := text.At(i)
-		if bucket := bucketOf(term); taken[bucket]+len(term)+postingBytes > shareBytes {
+		if bucket := bucketOf(term); taken[bucket]+len(term)+postingBytes > maxMessageRowBytes {
 			b.unlisted[bucket].add(byte(seq))
 		} else if b.add(term, seq) {
 			taken[bucket] += len(term) + postingBytes

@@ -89,7 +89,7 @@ func signInDevice(tx *entity.Tx, req *pb.SignInDeviceRequest) (*pb.SignInDeviceR
 		return nil, err
 	}
 	if req.Reclaim && !anchored {
-		return nil, errNoAnchor(with)
+		return nil, wrongAnchorError(with)
 	}
 	if away {
 		add(tx, with, req.Replaces)

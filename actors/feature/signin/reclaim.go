@@ -95,7 +95,7 @@ func rejectReclaim(tx *entity.Tx, req *pb.RejectReclaimRequest) (*pb.RejectRecla
 		dropReclaim(tx)
 		return &pb.RejectReclaimResponse{}, nil
 	case !same(row.Credential, req.Proved.Credential):
-		return nil, errNoAnchor(row.Credential)
+		return nil, wrongAnchorError(row.Credential)
 	}
 	if err := consumeProof(tx, req.Proved); err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func requireNoReclaim(v entity.Viewer) error {
 	return nil
 }
 
-func errNoAnchor(anchor *pb.Credential) error {
+func wrongAnchorError(anchor *pb.Credential) error {
 	if anchor == nil {
 		return errAccountRecoveryUnavailable
 	}

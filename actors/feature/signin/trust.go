@@ -23,8 +23,8 @@ const (
 	confirmedFor = 10 * time.Minute
 	// maxFormer limits how many signed-out devices are remembered.
 	maxFormer = 16
-	// maxWaiting limits the signed-in devices on probation, so that they cannot crowd out trusted ones.
-	maxWaiting = 2
+	// maxOnProbation limits the signed-in devices on probation, so that they cannot crowd out trusted ones.
+	maxOnProbation = 2
 )
 
 func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
@@ -86,23 +86,23 @@ func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	}
 	device.Network, device.Region, device.SeenAt = req.Network, req.Region, tx.Now().UnixMilli()
 	if user.OnProbation(tx, device) {
-		endWaiting(tx)
+		evictProbationary(tx)
 	}
 	forgetFormer(tx)
 	putKnownDevice(tx, device)
 	noteNumber(tx, req.First)
 }
 
-// endWaiting signs out devices on probation to make room for one more. It includes over-limit devices that
+// evictProbationary signs out devices on probation to make room for one more. It includes over-limit devices that
 // have not connected since their probation ended.
-func endWaiting(tx *entity.Tx) {
+func evictProbationary(tx *entity.Tx) {
 	var waiting []string
 	for key, d := range user.KnownDevices.Scan(tx, nil) {
 		if device, in := user.Devices.Get(tx, pb.DeviceKey(key)); in && key != thisDevice(tx) && (user.OnProbation(tx, d) || device.Extra) {
 			waiting = append(waiting, key.Device)
 		}
 	}
-	for _, id := range waiting[min(len(waiting), maxWaiting-1):] {
+	for _, id := range waiting[min(len(waiting), maxOnProbation-1):] {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Replaced: true}, pb.SecurityEntry_SIGNED_OUT)
 	}
 }

@@ -16,9 +16,9 @@ import (
 // does not lose the text.
 
 var (
-	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
-	sendOrder   = entity.TableBy[pb.ScheduledOrderKey]()
-	waitingHead = entity.OneRow[pb.ScheduledHead]()
+	scheduledMessages = entity.TableBy[pb.ScheduledMessageKey]()
+	sendOrder         = entity.TableBy[pb.ScheduledOrderKey]()
+	scheduledHead     = entity.OneRow[pb.ScheduledHead]()
 )
 
 func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, error) {
@@ -33,16 +33,16 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if err := accept(tx, row, nil); err != nil {
 		return nil, err
 	}
-	n := waiting.Count(tx, pb.ScheduledMessageByMember(me.Number))
+	n := scheduledMessages.Count(tx, pb.ScheduledMessageByMember(me.Number))
 	if most := maxScheduled.Of(tx); n >= most {
 		return nil, errTooManyScheduledMessages.With(most)
 	}
 	if err := chargeDailyQuota(tx, row); err != nil {
 		return nil, err
 	}
-	head := waitingHead.Edit(tx)
+	head := scheduledHead.Edit(tx)
 	head.Id++
-	waitingHead.Put(tx, head)
+	scheduledHead.Put(tx, head)
 	put(tx, me, head.Id, row)
 	return &pb.ScheduleResponse{Id: head.Id}, nil
 }
@@ -88,7 +88,7 @@ func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 // put stores a scheduled message, sets its timer and notifies the author's devices.
 func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: id}
-	old, replaces := waiting.Get(tx, key)
+	old, replaces := scheduledMessages.Get(tx, key)
 	if replaces {
 		sendOrder.Delete(tx, sendOrderKey(key, old))
 	}
@@ -96,7 +96,7 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	conversation.ReserveFiles(tx, filesOnlyIn(row, old), false)
 	conversation.ReserveFiles(tx, filesOnlyIn(old, row), true)
 	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
-	waiting.Put(tx, key, row)
+	scheduledMessages.Put(tx, key, row)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.At), &pb.SendScheduledRequest{Member: me.Number, Id: id})
 	tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 }
@@ -113,7 +113,7 @@ func sendOrderKey(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.Sched
 
 // drop deletes a scheduled message, cancels its timer and releases its files.
 func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
-	waiting.Delete(tx, key)
+	scheduledMessages.Delete(tx, key)
 	sendOrder.Delete(tx, sendOrderKey(key, row))
 	tx.CancelTimer(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	conversation.ReserveFiles(tx, conversation.Files(row.Content), true)
@@ -131,10 +131,10 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		return nil, err
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
-	if row, ok := waiting.Get(tx, key); !ok || row.Leaving {
+	if row, ok := scheduledMessages.Get(tx, key); !ok || row.Leaving {
 		return nil, errScheduledMessageNotFound.With(req.Id)
 	}
-	row := waiting.Edit(tx, key)
+	row := scheduledMessages.Edit(tx, key)
 	replaced := row.Content
 	if req.Content != nil {
 		if _, err := conversation.RequireSender(tx); err != nil {
@@ -168,7 +168,7 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 		return nil, err
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
-	row, ok := waiting.Get(tx, key)
+	row, ok := scheduledMessages.Get(tx, key)
 	if !ok || row.Leaving {
 		return nil, errScheduledMessageNotFound.With(req.Id)
 	}
@@ -184,7 +184,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	resp, bytes := &pb.ScheduledResponse{}, 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
 	author, _ := user.QueryStatus(v, v.Caller().User) // On error, return the list without the Stopped flags.
-	for key, row := range waiting.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
+	for key, row := range scheduledMessages.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
 		if row.Leaving {
 			continue
 		}
@@ -210,13 +210,13 @@ func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStatusResponse) 
 // beforeForgetPerson deletes a direct conversation's scheduled messages when a member is erased, so that
 // they cannot reach a new account with the same ID. The leftover timers do nothing.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
-	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && waitingHead.Has(tx) {
+	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && scheduledHead.Has(tx) {
 		var files []string
-		for _, row := range waiting.Scan(tx, nil) {
+		for _, row := range scheduledMessages.Scan(tx, nil) {
 			files = append(files, conversation.Files(row.Content)...)
 		}
 		conversation.ReserveFiles(tx, files, true)
-		waiting.DeleteAll(tx, nil)
+		scheduledMessages.DeleteAll(tx, nil)
 		sendOrder.DeleteAll(tx, nil)
 	}
 	return nil
@@ -225,7 +225,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 // onGroupDissolved starts deleting a dissolved tribe's scheduled messages, since its posts are deleted
 // too.
 func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
-	if conversation.Of(tx).Type == pb.Conversation_TRIBE && waiting.Any(tx, nil) {
+	if conversation.Of(tx).Type == pb.Conversation_TRIBE && scheduledMessages.Any(tx, nil) {
 		tx.Continue(&pb.DropScheduledRequest{})
 	}
 	return nil
@@ -236,7 +236,7 @@ const dropBatch = 100
 
 func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropScheduledResponse, error) {
 	left := dropBatch
-	for key, row := range waiting.Scan(tx, nil) {
+	for key, row := range scheduledMessages.Scan(tx, nil) {
 		if left--; left < 0 {
 			tx.Continue(req)
 			break
@@ -246,15 +246,15 @@ func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropSchedul
 	return &pb.DropScheduledResponse{}, nil
 }
 
-// askAgainAfter is the retry delay when the author's entity cannot be queried. Repairing an entity takes
+// authorRetryDelay is the retry delay when the author's entity cannot be queried. Repairing an entity takes
 // longer, so retrying sooner would not help.
-const askAgainAfter = 5 * time.Minute
+const authorRetryDelay = 5 * time.Minute
 
 // sendScheduled sends the message as if its author had sent it now. If the message to which it
 // replies no longer exists, it is sent without the reply.
 func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendScheduledResponse, error) {
 	key := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}
-	row, ok := waiting.Get(tx, key)
+	row, ok := scheduledMessages.Get(tx, key)
 	switch {
 	case !ok || row.Leaving:
 		return &pb.SendScheduledResponse{}, nil
@@ -267,7 +267,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	}
 	author, err := user.QueryStatus(tx, tx.Caller().User)
 	if err != nil { // The author may be suspended, so retry later. An overloaded error would stall other timers.
-		tx.TellAt(key.AppendTo(nil), tx.Now().Add(askAgainAfter), req)
+		tx.TellAt(key.AppendTo(nil), tx.Now().Add(authorRetryDelay), req)
 		return &pb.SendScheduledResponse{}, nil
 	}
 	if first, earlier := firstDue(tx, key, row); first != key { // Preserve order if an earlier message's timer is late or retrying.
@@ -297,9 +297,9 @@ func due(row *pb.ScheduledMessage) time.Time {
 // dispatch queues Messages.Send, followed by FinishScheduled. No other tell from the conversation to
 // itself can run between the two.
 func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
-	row := waiting.Edit(tx, key)
+	row := scheduledMessages.Edit(tx, key)
 	row.Leaving = true
-	waiting.Put(tx, key, row)
+	scheduledMessages.Put(tx, key, row)
 	sendOrder.Delete(tx, sendOrderKey(key, row))
 	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 	if _, _, err := conversation.ReplyTarget(tx, row.Reply); err == nil {
@@ -319,21 +319,21 @@ func beforeSend(tx *entity.Tx, _ *pb.SendRequest) error {
 }
 
 func markSent(tx *entity.Tx, sent bool) (before bool) {
-	head := waitingHead.Edit(tx)
+	head := scheduledHead.Edit(tx)
 	before, head.Sent = head.Sent, sent
-	waitingHead.Put(tx, head)
+	scheduledHead.Put(tx, head)
 	return before
 }
 
 func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishScheduledResponse, error) {
 	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
-	switch row := waiting.Edit(tx, key); {
+	switch row := scheduledMessages.Edit(tx, key); {
 	case !row.Leaving: // The row was deleted by an erasure.
 	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // Never set a timer for a user who is being erased.
 		remove(tx, key, row)
 	default:
 		row.Leaving, row.Refused = false, true
-		waiting.Put(tx, key, row)
+		scheduledMessages.Put(tx, key, row)
 		tx.TellAt(key.AppendTo(nil), due(row), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
 		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	}
@@ -345,7 +345,7 @@ func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishS
 func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
 	for turn := range sendOrder.Scan(tx, pb.ScheduledOrderByMember(key.Member)) {
 		first := pb.ScheduledMessageKey{Member: key.Member, Id: turn.Id}
-		if earlier, ok := waiting.Get(tx, first); ok && earlier.At <= row.At {
+		if earlier, ok := scheduledMessages.Get(tx, first); ok && earlier.At <= row.At {
 			return first, earlier
 		}
 		break

@@ -19,9 +19,9 @@ const (
 	// maxCases limits the open cases in a tribe's moderation queue. The limit is low because most calls
 	// scan all cases.
 	maxCases = 500
-	// maxCasesOfOne limits the open cases about one user, so that a single Step can close them all.
+	// maxCasesPerUser limits the open cases about one user, so that a single Step can close them all.
 	// Further cases are silently dropped.
-	maxCasesOfOne = 50
+	maxCasesPerUser = 50
 	// Limits on a tribe's operator cases, in total and per reported user. They are separate so that a full
 	// moderation queue cannot block escalation.
 	maxForOperator, maxForOperatorOfOne = 100, 20
@@ -103,13 +103,13 @@ func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseRep
 	case isSevere(said.Reason) && !about.ForOperator: // Fail so the user can retry; moderators alone could dismiss it.
 		return errOperatorQueueFull
 	case was != nil:
-	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
+	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesPerUser):
 		id = openCase(tx, about, found.Content)
 	case about.ForOperator:
 		id, about.OnlyOperator = openCase(tx, about, found.Content), true
 	case needsOperator:
 		return errOperatorQueueFull
-	case moderators.theirs >= maxCasesOfOne:
+	case moderators.theirs >= maxCasesPerUser:
 		return nil
 	default:
 		return errModerationQueueFull

@@ -21,7 +21,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveTribeRequest) (*pb.DissolveTribeRespo
 		end, _ := tx.WaitUntil(tx.MaxNow().Add(grace.Of(tx)), grace.Of(tx), &pb.TribeGraceEndsRequest{})
 		freeze(tx, end.UnixMilli())
 		tx.Emit(&pb.TribeDissolving{EndsAt: end.UnixMilli()})
-		tellOfEndAfter(tx, 0)
+		scheduleDissolvedNotices(tx, 0)
 	}
 	t, _ := conversation.Tribes.Get(tx)
 	return &pb.DissolveTribeResponse{EndsAt: t.EndsAt}, nil
@@ -36,7 +36,7 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 		tx.CancelTimer(nil, &pb.TribeGraceEndsRequest{})
 		freeze(tx, 0)
 		tx.Emit(&pb.TribeRestored{})
-		tellOfEndAfter(tx, 0)
+		scheduleDissolvedNotices(tx, 0)
 	}
 	return &pb.RestoreTribeResponse{}, nil
 }
@@ -44,9 +44,9 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 // endNoticeBatch limits the members that one Step notifies of a dissolution.
 const endNoticeBatch = 50
 
-// tellOfEndAfter schedules notifyDissolved for the members after the given user number. The timer replaces
+// scheduleDissolvedNotices schedules notifyDissolved for the members after the given user number. The timer replaces
 // any pending one, so repeated Dissolve and Restore calls share a single scan.
-func tellOfEndAfter(tx *entity.Tx, user uint64) {
+func scheduleDissolvedNotices(tx *entity.Tx, user uint64) {
 	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.NotifyDissolvedRequest{After: user})
 }
 
@@ -63,7 +63,7 @@ func notifyDissolved(tx *entity.Tx, req *pb.NotifyDissolvedRequest) (*pb.NotifyD
 			conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Why: pb.PostNotice_DISSOLVED, By: owner, Withdrawn: !info.Frozen})
 		}
 		if left--; left == 0 {
-			tellOfEndAfter(tx, key.User)
+			scheduleDissolvedNotices(tx, key.User)
 			break
 		}
 	}

@@ -14,9 +14,9 @@ import (
 const (
 	// maxGroups limits the groups in a tribe. Every departure sends one tell to each group.
 	maxGroups = 50
-	// maxGroupsOfOne limits the groups created by one member, so that they cannot use up maxGroups.
+	// maxGroupsPerMember limits the groups created by one member, so that they cannot use up maxGroups.
 	// Moderators are exempt.
-	maxGroupsOfOne = 5
+	maxGroupsPerMember = 5
 	// reviewBatch limits the members that one Step checks.
 	reviewBatch = 100
 )
@@ -93,8 +93,8 @@ func mayCreateGroup(v entity.Viewer) error {
 	switch {
 	case all >= maxGroups:
 		return errTooManyTribeGroups.With(maxGroups)
-	case theirs >= maxGroupsOfOne && !conversation.Can(v, me, pb.Right_DELETE_MESSAGES):
-		return errTooManyOwnTribeGroups.With(maxGroupsOfOne)
+	case theirs >= maxGroupsPerMember && !conversation.Can(v, me, pb.Right_DELETE_MESSAGES):
+		return errTooManyOwnTribeGroups.With(maxGroupsPerMember)
 	}
 	return nil
 }

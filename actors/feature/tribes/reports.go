@@ -63,16 +63,16 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
 	said := &pb.CaseReport{Reason: req.Reason}
-	if req.Text != "" && (needsOperator(tx, about) || mayWrite(tx, about.Accused)) {
+	if req.Text != "" && (needsOperator(tx, about) || reportTextAllowed(tx, about.Accused)) {
 		said.Text = req.Text
 	}
 	return &pb.SendReportResponse{}, fileReport(tx, found, said)
 }
 
-// mayWrite reports whether the text of the caller's report is shown to moderators. It is false for banned
+// reportTextAllowed reports whether the text of the caller's report is shown to moderators. It is false for banned
 // or blocked non-members, who could use reports for anonymous harassment. Blocks are ignored for members,
 // so that moderators cannot use blocks to identify a reporter.
-func mayWrite(tx *entity.Tx, accused string) bool {
+func reportTextAllowed(tx *entity.Tx, accused string) bool {
 	if _, here := conversation.Member(tx, tx.Caller().User); here {
 		return true
 	}

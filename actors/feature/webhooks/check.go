@@ -27,8 +27,8 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})
 }
 
-// checkSaid checks a room message. The check is neither stored nor retried.
-func checkSaid(tx *entity.Tx, said *pb.RoomMessage) error {
+// checkRoomMessage checks a room message. The check is neither stored nor retried.
+func checkRoomMessage(tx *entity.Tx, said *pb.RoomMessage) error {
 	if !CheckEnabled.Of(tx) {
 		return nil
 	}

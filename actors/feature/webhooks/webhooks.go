@@ -23,7 +23,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.External[*pb.CheckMessageRequest, *pb.CheckMessageResponse](),
 	entity.After(checkSent),
 	entity.After(checkEdited),
-	entity.After(checkSaid),
+	entity.After(checkRoomMessage),
 	entity.Before(checkScheduled),
 	entity.Before(checkRescheduled),
 	entity.Before(checkExplanation),

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// Preface begins every answer but a repetition and a translation.
+	// Preface is the first sentence of every answer, except for "repeat:" and translation requests.
 	Preface = "I am a stand-in, not a model."
 
-	// maxQuotes bounds the sources of an answer, and maxQuoteBytes what is quoted of each.
+	// maxQuotes limits the number of sources quoted in an answer, and maxQuoteBytes limits the size of
+	// each quote.
 	maxQuotes     = 3
 	maxQuoteBytes = 240
 )
@@ -27,23 +28,23 @@ const (
 var (
 	counting    = regexp.MustCompile(`count to (\d{1,6})`)
 	translating = regexp.MustCompile(`^Translate the user's message into ([^.]+)\.`)
-	// A word has at least three letters, or is one Chinese character.
+	// word matches three or more letters or digits, or a single Chinese character.
 	word = regexp.MustCompile(`\p{Han}|[\p{Latin}\p{Cyrillic}\p{Greek}\p{Arabic}\p{Hebrew}\pN]{3,}`)
-	// common are words that say nothing about a subject.
+	// common lists the stop words that are ignored when comparing texts.
 	common = strings.Fields("the and for are was were what who when where why how did does about have has had that this with you your said say " +
 		"miss missed any can что кто как где это про")
 )
 
-// A source is a message that the prompt offers for quoting.
+// A source is a chat message in the prompt that the answer can cite.
 type source struct {
 	Number int    `json:"source"`
 	From   string `json:"from"`
 	Text   string `json:"text"`
 
-	shared int // words that the question has too
+	shared int // number of words shared with the question
 }
 
-// answer returns the pieces of the answer to the last message of the user.
+// answer generates the answer to the last user message, as a sequence of chunks.
 func answer(messages []llm.Message) iter.Seq[string] {
 	asked := len(messages) - 1
 	for asked > 0 && messages[asked].Role != "user" {
@@ -60,7 +61,7 @@ func answer(messages []llm.Message) iter.Seq[string] {
 		return count(math.MaxInt)
 	}
 	if m := counting.FindStringSubmatch(strings.ToLower(question)); m != nil {
-		n, _ := strconv.Atoi(m[1]) // These are a few digits.
+		n, _ := strconv.Atoi(m[1]) // The regexp matched at most six digits.
 		return count(n)
 	}
 	text, tribes := Preface, recommended(messages)
@@ -117,7 +118,8 @@ func sources(messages []llm.Message) (found []source) {
 	return found
 }
 
-// quote quotes the sources that share most words with the question, or else the latest, in their order.
+// quote formats the sources that share the most words with the question, in source order. If no source
+// shares a word, it uses the most recent sources.
 func quote(found []source, question string) string {
 	asked := words(question)
 	for i, s := range found {
@@ -128,7 +130,7 @@ func quote(found []source, question string) string {
 		}
 	}
 	slices.SortStableFunc(found, func(a, b source) int { return cmp.Or(b.shared-a.shared, b.Number-a.Number) })
-	text := " This is the latest that I was given:"
+	text := " These are the most recent messages:"
 	if found[0].shared > 0 {
 		text, found = " This is closest to your question:", slices.DeleteFunc(found, func(s source) bool { return s.shared == 0 })
 	}
@@ -139,12 +141,12 @@ func quote(found []source, question string) string {
 		if len(said) > maxQuoteBytes {
 			said = entity.Truncate(said, maxQuoteBytes) + "…"
 		}
-		text += fmt.Sprintf("\n\n%s: “%s” [%d]", cmp.Or(s.From, "Somebody"), said, s.Number)
+		text += fmt.Sprintf("\n\n%s: “%s” [%d]", cmp.Or(s.From, "Someone"), said, s.Number)
 	}
 	return text
 }
 
-// words returns the words of a text that say something, sorted, each once.
+// words returns the sorted, distinct words in text, excluding stop words.
 func words(text string) []string {
 	all := slices.DeleteFunc(word.FindAllString(strings.ToLower(text), -1), func(w string) bool { return slices.Contains(common, w) })
 	slices.Sort(all)

@@ -15,7 +15,7 @@ import (
 	"kith/internal/llm"
 )
 
-// maxWholePieces bounds an answer that is not streamed: it cannot be endless.
+// maxWholePieces limits the tokens in a non-streaming response, so that a "never stop" request terminates.
 const maxWholePieces = 1 << 16
 
 type chatRequest struct {
@@ -60,9 +60,9 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 	})
 }
 
-// violation says which rule of the API a request breaks, so that tests notice what a real server would refuse.
+// violation returns an error message if a real OpenAI server would reject req, and "" otherwise.
 func (req *chatRequest) violation() string {
-	var open []string // calls without a result
+	var open []string // IDs of tool calls that have no result yet
 	for _, m := range req.Messages {
 		at := slices.Index(open, m.ToolCallID)
 		switch {
@@ -88,7 +88,8 @@ func (req *chatRequest) violation() string {
 	return ""
 }
 
-// run passes on the pieces that the request allows. Each is one token, and so is each word of the request.
+// run writes up to MaxTokens chunks, and returns the finish reason and usage. Each chunk and each word of
+// the prompt counts as one token.
 func (req *chatRequest) run(pieces iter.Seq[string], calls []llm.ToolCall, write func(string) bool) (finish string, usage object) {
 	asked, said := 0, len(calls)
 	for _, m := range req.Messages {
@@ -144,14 +145,14 @@ func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatReq
 	fmt.Fprint(w, "data: [DONE]\n\n")
 }
 
-// calls returns the calls of the tools that the question or tool_choice names.
+// calls returns a call for each tool that is named in tool_choice or in the last user message.
 func (req *chatRequest) calls() (calls []llm.ToolCall) {
 	last, choice := req.Messages[len(req.Messages)-1], string(req.ToolChoice)
 	if last.Role != "user" || choice == `"none"` {
 		return nil
 	}
 	var forced llm.Tool
-	_ = json.Unmarshal(req.ToolChoice, &forced) // The other choices are strings.
+	_ = json.Unmarshal(req.ToolChoice, &forced) // Fails harmlessly for strings such as "auto".
 	call := func(f llm.Function) {
 		id := fmt.Sprintf("call_%d_%d", len(req.Messages), len(calls))
 		calls = append(calls, llm.ToolCall{ID: id, Type: "function", Function: llm.FunctionCall{Name: f.Name, Arguments: arguments(f, last.Content)}})
@@ -190,7 +191,7 @@ func arguments(f llm.Function, question string) string {
 func encode(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // Not possible: there are only strings and numbers.
+		panic(err) // Unreachable: v contains only strings and numbers.
 	}
 	return string(b)
 }

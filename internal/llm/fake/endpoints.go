@@ -14,16 +14,17 @@ import (
 )
 
 const (
-	// dimensions is the length of a vector, unless a request asks for another, of at most maxDimensions.
+	// dimensions is the default embedding size, and maxDimensions is the largest size that a request can
+	// specify.
 	dimensions    = 64
 	maxDimensions = 4096
 )
 
-// categories are those of OpenAI's moderation.
+// categories lists the categories of the OpenAI moderation API.
 var categories = strings.Fields("harassment harassment/threatening hate hate/threatening illicit illicit/violent " +
 	"self-harm self-harm/instructions self-harm/intent sexual sexual/minors violence violence/graphic")
 
-// input is one text or a list of them.
+// input decodes from either a JSON string or an array of strings.
 type input []string
 
 func (in *input) UnmarshalJSON(b []byte) error {
@@ -42,14 +43,14 @@ func embed(w http.ResponseWriter, body []byte) {
 		Format     string `json:"encoding_format"`
 	}
 	if json.Unmarshal(body, &req) != nil || len(req.Input) == 0 || req.Dimensions < 0 || req.Dimensions > maxDimensions {
-		refuse(w, http.StatusBadRequest, "The body must be JSON with an input, and dimensions that the model has.")
+		refuse(w, http.StatusBadRequest, "The body must be JSON with an input and a supported number of dimensions.")
 		return
 	}
 	data, tokens := []object{}, 0
 	for i, text := range req.Input {
 		var embedding any = vector(text, cmp.Or(req.Dimensions, dimensions))
 		if req.Format == "base64" {
-			raw, _ := binary.Append(nil, binary.LittleEndian, embedding) // Numbers have a fixed size.
+			raw, _ := binary.Append(nil, binary.LittleEndian, embedding) // Cannot fail for []float32.
 			embedding = base64.StdEncoding.EncodeToString(raw)
 		}
 		data = append(data, object{"object": "embedding", "index": i, "embedding": embedding})
@@ -58,7 +59,7 @@ func embed(w http.ResponseWriter, body []byte) {
 	reply(w, object{"object": "list", "data": data, "model": cmp.Or(req.Model, Model), "usage": object{"prompt_tokens": tokens, "total_tokens": tokens}})
 }
 
-// vector counts the words of a text by their hashes. Its length is 1.
+// vector returns a hashed bag-of-words embedding of text, normalized to unit length.
 func vector(text string, size int) []float32 {
 	v, all := make([]float32, size), words(text)
 	if len(all) == 0 {

@@ -1,16 +1,18 @@
-// Package fake is an OpenAI-compatible server without a model, for tests, `kith dev` and `kith load
-// assistant`. Its answers say that they are not from a model, and are deterministic:
+// Package fake implements an OpenAI-compatible server without a model, for tests, `kith dev` and `kith
+// load assistant`. Its responses are deterministic, and identify themselves as fake:
 //
-//   - If earlier messages have sources, which are lines such as {"source":3,"from":"Ann","text":"…"}, it quotes those that
-//     share most words with the question, or else the latest, each followed by its number: [3].
-//   - A question with "never stop" gets an endless answer, one with "count to 40" the numbers, one piece for each, and
-//     one with "repeat:" what follows.
-//   - It calls the tools whose names are in the question. Their arguments are the JSON object after the name, or else the
-//     question for each required string. Then it quotes their results.
+//   - If the prompt contains sources, which are lines such as {"source":3,"from":"Ann","text":"…"}, the
+//     answer cites the sources that share the most words with the question, as in [3]. If none match, it
+//     cites the most recent sources.
+//   - A question that contains "never stop" produces an endless answer. "count to 40" produces one number
+//     per chunk, and "repeat:" echoes the rest of the question.
+//   - If the question names a tool, the server calls the tool and then quotes the result. A JSON object
+//     after the name supplies the arguments. Without one, each required string argument is set to the
+//     question.
 //   - Texts that share words have similar embeddings.
-//   - A text is flagged if it has "flag:" and a category, such as flag:violence.
-//   - Asked by internal/service/translate, it repeats the text, and says that this is no translation.
-//   - A transcript says how long the recording is.
+//   - Moderation flags a text that contains "flag:" followed by a category, such as flag:violence.
+//   - A translation request from internal/service/translate returns the original text with a disclaimer.
+//   - A transcript states the size of the recording.
 package fake
 
 import (
@@ -25,24 +27,26 @@ import (
 )
 
 const (
-	// Model is the name that it lists. It answers to every name.
+	// Model is the model name listed by GET /models. Requests can use any name.
 	Model = "stand-in"
 
-	// maxBodyBytes bounds a request, as OpenAI does for recordings.
+	// maxBodyBytes limits the request body. It matches OpenAI's limit for audio uploads.
 	maxBodyBytes = 25 << 20
-	// created is the time of everything, in Unix seconds.
+	// created is the fixed timestamp used in all responses, in Unix seconds.
 	created = 1_700_000_000
 )
 
-// A Server is the handler of the API, below any path. Set its fields before it serves.
+// A Server is an http.Handler that serves the fake API under any path prefix. Set its fields before the
+// first request.
 type Server struct {
-	// Pace is the time before each piece of a streamed answer.
+	// Pace is the delay before each chunk of a streaming response.
 	Pace time.Duration
-	// Key is the only key that is accepted. If it is empty, none is needed.
+	// Key is the required API key. If it is empty, requests are not authenticated.
 	Key string
-	// DiscardRequests keeps no requests. Set it in a server that runs for long.
+	// DiscardRequests disables request recording. Set it on long-running servers to limit memory use.
 	DiscardRequests bool
-	// Script may answer instead of the server, and then returns true. n counts the requests from 0.
+	// Script, if set, is called first for each request, and returns true if it handled the request. n is
+	// the zero-based request number.
 	Script func(n int, w http.ResponseWriter, r *http.Request) bool
 
 	mu       sync.Mutex // guards the fields below
@@ -51,37 +55,38 @@ type Server struct {
 	requests []Request
 }
 
-// A Request is what the server has received.
+// A Request is an HTTP request that the server recorded.
 type Request struct {
-	Method, Path string // the path with its query
+	Method, Path string // Path includes the query string
 	Header       http.Header
 	Body         []byte
 }
 
-// String returns all of the request, for a search for what must not have left.
+// String returns the request line, headers and body, so that tests can search them for leaked data.
 func (r Request) String() string {
 	var header strings.Builder
 	_ = r.Header.Write(&header) // A Builder cannot fail.
 	return r.Method + " " + r.Path + "\r\n" + header.String() + "\r\n" + string(r.Body)
 }
 
-// New returns a server that answers at once.
+// New returns a server that responds without delay and requires no API key.
 func New() *Server { return &Server{} }
 
-// Requests returns all that the server has received, in order.
+// Requests returns the recorded requests, oldest first.
 func (s *Server) Requests() []Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.requests)
 }
 
-// Open returns the number of requests that are being answered.
+// Open returns the number of requests in progress.
 func (s *Server) Open() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.open
 }
 
+// ServeHTTP records the request and routes it by its path suffix.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if err != nil {
@@ -135,7 +140,7 @@ type object = map[string]any
 
 func reply(w http.ResponseWriter, body object) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(body) // The client has left.
+	_ = json.NewEncoder(w).Encode(body) // Fails only if the client disconnected.
 }
 
 func refuse(w http.ResponseWriter, status int, message string) {

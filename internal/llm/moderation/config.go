@@ -13,35 +13,40 @@ import (
 	"kith/internal/outbound"
 )
 
-// Config says who reviews the questions and answers of a tenant. The zero value has the built-in rules about self-harm.
+// Config configures how a tenant's assistant questions and answers are moderated. The zero value applies
+// only the built-in self-harm rules.
 type Config struct {
-	// Rules has what is forbidden, by the name of its category. Default: none.
+	// Rules maps category names to the words and patterns to block. Default: none.
 	Rules map[string]Rule `toml:"rules"`
-	// Moderation is a server that speaks the OpenAI API and has /moderations. Default: none.
+	// Moderation is an OpenAI-compatible server that implements /moderations. Default: none.
 	Moderation llm.Endpoint `toml:"moderation"`
-	// Webhook is a server of the tenant. Default: none.
+	// Webhook is an endpoint on the tenant's backend that reviews each text. Default: none.
 	Webhook Webhook `toml:"webhook"`
-	// WhenDown says what happens while one of these two gives no verdict: wait or refuse. Default: wait.
+	// WhenDown selects the behavior when the moderation server or webhook is unavailable: "wait" retries,
+	// and "refuse" rejects the text immediately. Default: wait.
 	WhenDown string `toml:"when_down"`
-	// Wait is how long a text waits for a verdict before it is refused after all. Default: 2m.
+	// Wait is how long to retry an unavailable reviewer before rejecting the text. Default: 2m.
 	Wait time.Duration `toml:"wait"`
 }
 
-// A Rule forbids the texts of one category.
+// A Rule blocks one category of content.
 type Rule struct {
-	// Words has whole words and phrases; one that ends in * also finds longer words. They are found in spite of capitals,
-	// accents, repeated letters, look-alikes, digits for letters, and what stands between their letters. Chinese ones are found in both their forms.
+	// Words lists whole words and phrases to block. A trailing * matches any suffix. Matching ignores
+	// case, accents, repeated letters and separators between letters, and it recognizes lookalike letters
+	// and digits. Chinese words match in both simplified and traditional form.
 	Words []string `toml:"words"`
-	// Patterns has regular expressions (RE2). They see the text in small letters, without accents and invisible characters,
-	// and with one space for each gap. In an answer they are sure to find matches of up to 200 characters.
-	// Mind that \b knows only Latin letters and digits.
+	// Patterns lists RE2 regular expressions to block. Before matching, the text is lowercased, accents
+	// and invisible characters are removed, and whitespace is collapsed. In answers, matches longer than
+	// 200 characters may be missed. Note that \b recognizes only ASCII word boundaries.
 	Patterns []string `toml:"patterns"`
 	// MinorsOnly limits the rule to minors. Default: false.
 	MinorsOnly bool `toml:"minors_only"`
 }
 
-// Webhook gets "assistant.review" with a text, and nothing about who has asked. It answers 200 with {"blocked": false} or
-// {"blocked": true}, and may add "self_harm" and the "category" of a rule. Its settings are those of outbound.Webhook.
+// Webhook configures an endpoint that receives an "assistant.review" request for each text. The request
+// does not identify the user. The endpoint must respond with status 200 and {"blocked": false} or
+// {"blocked": true}. It can also set "self_harm", and set "category" to the name of a rule. See
+// outbound.Webhook for the fields.
 type Webhook struct {
 	URL                      string `toml:"url"`
 	Secret                   string `toml:"secret"`
@@ -52,22 +57,24 @@ type Webhook struct {
 const (
 	whenDownWait   = "wait"
 	whenDownRefuse = "refuse"
-	// defaultWait is long enough for a reviewer to restart. maxWait is as long as an answer may take.
+	// defaultWait is long enough for a remote reviewer to restart. maxWait equals the time limit for an
+	// entire answer.
 	defaultWait = 2 * time.Minute
 	maxWait     = 30 * time.Minute
-	// maxWords and maxPatterns bound all rules together. Words cost memory only, but each pattern reads each text.
+	// maxWords and maxPatterns limit the totals across all rules. Words cost only memory, but every
+	// pattern has to scan every text.
 	maxWords    = 50_000
 	maxPatterns = 64
-	// maxRuleBytes bounds one word or pattern.
+	// maxRuleBytes limits the size of a word or pattern.
 	maxRuleBytes = 1000
 )
 
 var categoryName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 
-// Validate reports everything that is wrong, one line each. Each line begins with a setting.
+// Validate returns an error with one line per problem. Each line starts with the name of the setting.
 func (c Config) Validate() error { return c.read(&ruleSet{}) }
 
-// read is Validate, and writes the rules into a rule set.
+// read validates c and adds its rules to b.
 func (c Config) read(b *ruleSet) error {
 	errs := []error{c.addRules(b), prefixErrors("webhook.", c.Webhook.hook().Validate())}
 	if c.Moderation != (llm.Endpoint{}) {
@@ -82,35 +89,35 @@ func (c Config) read(b *ruleSet) error {
 	return errors.Join(errs...)
 }
 
-// addRules writes the operator's rules into a rule set.
+// addRules validates c.Rules and adds them to b.
 func (c Config) addRules(b *ruleSet) error {
 	var errs []error
 	words := 0
 	for _, name := range slices.Sorted(maps.Keys(c.Rules)) {
 		if !categoryName.MatchString(name) {
-			errs = append(errs, fmt.Errorf("rules.%s needs a name of up to 32 small letters, digits, - and _", name))
+			errs = append(errs, fmt.Errorf("rules.%s has an invalid name; start with a letter and use up to 32 lowercase letters, digits, - and _", name))
 		}
 		r := c.Rules[name]
 		ban := &ruleAction{verdict: Verdict{Blocked: true, SelfHarm: name == SelfHarm, Category: name}, minorsOnly: r.MinorsOnly}
 		words += len(r.Words)
 		for i, word := range r.Words {
 			if len(word) > maxRuleBytes || !b.addWord(word, ban) {
-				errs = append(errs, fmt.Errorf("rules.%s.words number %d must have a letter or a digit, and at most %d bytes", name, i+1, maxRuleBytes))
+				errs = append(errs, fmt.Errorf("rules.%s.words entry %d must contain a letter or digit and be at most %d bytes", name, i+1, maxRuleBytes))
 			}
 		}
 		for i, pattern := range r.Patterns {
 			if err := b.addPattern(pattern, ban); err != nil {
-				errs = append(errs, fmt.Errorf("rules.%s.patterns number %d %w", name, i+1, err))
+				errs = append(errs, fmt.Errorf("rules.%s.patterns entry %d %w", name, i+1, err))
 			}
 		}
 	}
 	if words > maxWords || len(b.patterns) > maxPatterns {
-		errs = append(errs, fmt.Errorf("rules have %d words and %d patterns; at most %d and %d are accepted", words, len(b.patterns), maxWords, maxPatterns))
+		errs = append(errs, fmt.Errorf("rules contain %d words and %d patterns; the limit is %d words and %d patterns", words, len(b.patterns), maxWords, maxPatterns))
 	}
 	return errors.Join(errs...)
 }
 
-// prefixErrors puts the name of a section before each line of an error.
+// prefixErrors prepends section to each line of err.
 func prefixErrors(section string, err error) error {
 	if err == nil {
 		return nil

@@ -1,9 +1,8 @@
-// Package moderation checks questions before they reach a model, and answers before they reach a
-// user.
+// Package moderation checks questions before they reach a model, and answers before they reach a user.
 //
-// A text passes the tenant's rules, then its moderation endpoint and its webhook. Moderation fails
-// closed: any response other than a clear verdict counts as an outage. Errors and verdicts never
-// contain the text.
+// Each text is checked by the tenant's rules, then by its moderation endpoint, and then by its webhook.
+// Moderation fails closed: any response other than a clear verdict is treated as an outage. Errors and
+// verdicts never contain the text.
 package moderation
 
 import (
@@ -20,29 +19,30 @@ import (
 // SelfHarm is the category of texts about suicide and self-injury.
 const SelfHarm = "self_harm"
 
-// ErrDown says that a reviewer gave no verdict, so the text must not pass.
+// ErrDown is returned when a remote reviewer fails to return a verdict. The caller must reject the text.
 var ErrDown = errors.New("the reviewer is down")
 
-// errBlocked ends the producer of an answer.
+// errBlocked is returned to the producer of a blocked answer to make it stop.
 var errBlocked = errors.New("the answer was blocked")
 
-// A Verdict says what was found in a text. The zero value: nothing.
+// A Verdict is the result of moderating a text. The zero value means that nothing was flagged.
 type Verdict struct {
 	Blocked bool
-	// SelfHarm: the person should be offered help. A question may have it without being blocked.
+	// SelfHarm indicates that the user should be offered crisis support. It can be set for a question that
+	// is not blocked.
 	SelfHarm bool
-	Category string // a short fixed name, never text
+	Category string // a predefined name, never part of the reviewed text
 }
 
 // A Reviewer reviews the texts of one tenant. It is safe for concurrent use.
 type Reviewer struct {
 	rules        *ruleSet
 	remotes      []remote
-	wait         time.Duration // for a remote that is down; 0: not at all
-	precondition func() error  // see While; may be nil
+	wait         time.Duration // how long to retry an unavailable remote; zero disables retries
+	precondition func() error  // see WithPrecondition; may be nil
 }
 
-// A direction says which way a text goes.
+// A direction indicates whether a text is a user's question or a model's answer.
 type direction string
 
 const (
@@ -50,7 +50,7 @@ const (
 	answer   direction = "answer"
 )
 
-// New returns a reviewer, which must be closed.
+// New validates c and returns a Reviewer. Call Close when it is no longer needed.
 func New(c Config) (*Reviewer, error) {
 	b := builtIn()
 	if err := c.read(b); err != nil {
@@ -80,18 +80,20 @@ func (r *Reviewer) Close() {
 	}
 }
 
-// WithPrecondition returns a reviewer that calls still before it sends a text again to a remote one that was down, and gives up with
-// its error. The text may have been deleted meanwhile. still may be nil.
+// WithPrecondition returns a copy of r that calls still before each retry of a remote review. If still
+// returns an error, the review fails with that error. Use it to avoid resending a text that has since been
+// deleted. still may be nil.
 func (r *Reviewer) WithPrecondition(still func() error) *Reviewer {
 	return &Reviewer{rules: r.rules, remotes: r.remotes, wait: r.wait, precondition: still}
 }
 
-// Question reviews what a person has written. Strict is for minors. With an error, the verdict has what was found until then.
+// Question reviews a user's text. Set strict if the user is a minor. On error, the verdict contains the
+// findings so far.
 func (r *Reviewer) Question(ctx context.Context, text string, strict bool) (Verdict, error) {
 	return r.whole(ctx, question, text, strict)
 }
 
-// WholeAnswer reviews what a model has written, all at once.
+// WholeAnswer is like Question, but reviews a model's complete answer.
 func (r *Reviewer) WholeAnswer(ctx context.Context, text string, strict bool) (Verdict, error) {
 	return r.whole(ctx, answer, text, strict)
 }
@@ -103,18 +105,22 @@ func (r *Reviewer) whole(ctx context.Context, way direction, text string, strict
 	return p.verdict, p.failure()
 }
 
-// Forbids reports whether the rules block a text as a question. It sends nothing anywhere.
+// Forbids reports whether the local rules would block text as a question. It does not contact remote
+// reviewers.
 func (r *Reviewer) Forbids(text string, strict bool) bool {
-	v, _ := (&Reviewer{rules: r.rules}).Question(context.Background(), text, strict) // Only remote reviewers wait or fail.
+	v, _ := (&Reviewer{rules: r.rules}).Question(context.Background(), text, strict) // Local rules cannot fail.
 	return v.Blocked
 }
 
-// Answer runs produce, and passes on to release what was reviewed. It holds back at least the last 200 characters until more
-// has come or produce has ended, so no part of a forbidden phrase is ever released.
+// Answer moderates a streaming answer. It runs produce, reviews the text that produce writes, and passes
+// approved text to release. It buffers at least the last 200 characters until produce returns, so that no
+// part of a forbidden phrase is released. write requires valid UTF-8, and must not be called concurrently.
 //
-// After a block, write fails, and the verdict is returned without an error. If produce fails, what is held is still reviewed
-// and released, and its error is returned. But no remote reviewer is asked once ctx has ended: to stop an answer and keep
-// its end, give produce a context of its own. Write takes valid UTF-8, and must not be called concurrently.
+// If the answer is blocked, write fails and Answer returns the verdict with a nil error. If produce fails,
+// Answer reviews and releases the buffered text, then returns produce's error.
+//
+// Remote reviewers are not called after ctx is done. To stop an answer without losing the buffered text,
+// give produce a separate context and cancel that one.
 func (r *Reviewer) Answer(ctx context.Context, strict bool, produce func(write func(string) error) error, release func(string) error) (Verdict, error) {
 	p := r.begin(answer, strict, release)
 	err := produce(func(text string) error {
@@ -130,7 +136,7 @@ func (r *Reviewer) Answer(ctx context.Context, strict bool, produce func(write f
 	return p.verdict, err
 }
 
-// merge returns the sum of two verdicts. The first block names the category.
+// merge combines two verdicts. The first blocking verdict determines the category.
 func (v Verdict) merge(other Verdict) Verdict {
 	if v.Category == "" || other.Blocked && !v.Blocked {
 		v.Category = other.Category

@@ -19,23 +19,25 @@ import (
 )
 
 const (
-	// minAttemptTimeout is the least time that a request to a remote reviewer gets. It may also use
-	// the rest of Config.Wait, because a slow model would never finish if it were interrupted.
+	// minAttemptTimeout is the minimum timeout for a request to a remote reviewer. A request can use all
+	// that remains of Config.Wait, because a slow model would never finish if every attempt were cut
+	// short.
 	minAttemptTimeout = 10 * time.Second
-	// The pause between attempts doubles from firstPause to longestPause.
+	// Retries use exponential backoff, from firstPause up to longestPause.
 	firstPause   = 100 * time.Millisecond
 	longestPause = 5 * time.Second
-	// maxInquiryBytes bounds the text of a request, because models for moderation overlook or refuse the end of a long one.
-	// The parts of a longer text overlap by what is held back.
+	// maxInquiryBytes limits the text per request, because moderation models truncate or reject long
+	// input. Longer texts are split into parts that overlap by overlapBytes.
 	maxInquiryBytes = 16 << 10
 	overlapBytes    = heldChars * utf8.UTFMax
-	// maxVerdictBytes bounds the answer of a webhook.
+	// maxVerdictBytes limits the size of a webhook response.
 	maxVerdictBytes = 16 << 10
-	// strictScore is the score from which a text is blocked for minors, although the moderation endpoint has not flagged it.
+	// strictScore is the category score at which a text is blocked for minors, even if the moderation
+	// endpoint did not flag it.
 	strictScore = 0.25
 )
 
-// A remote is a reviewer on another server. Its errors contain nothing that the server has sent.
+// A remote is an external moderation service. Its errors never include the response body.
 type remote interface {
 	review(context.Context, remoteRequest) (Verdict, error)
 	close()
@@ -48,7 +50,8 @@ type remoteRequest struct {
 	Strict    bool      `json:"strict"`
 }
 
-// ask returns the verdict of all remote reviewers.
+// ask sends q to each remote reviewer and merges their verdicts. It stops at the first error or blocking
+// verdict.
 func (r *Reviewer) ask(ctx context.Context, q remoteRequest) (sum Verdict, err error) {
 	for rest := q.Text; ; rest = rest[runeStart(rest, len(q.Text)-overlapBytes):] {
 		q.Text = rest[:runeStart(rest, maxInquiryBytes)]
@@ -64,7 +67,7 @@ func (r *Reviewer) ask(ctx context.Context, q remoteRequest) (sum Verdict, err e
 	}
 }
 
-// runeStart returns the last place up to a byte at which a text can be cut.
+// runeStart returns the last UTF-8 character boundary in text at or before the given offset.
 func runeStart(text string, at int) int {
 	for back := 0; at < len(text) && back < utf8.UTFMax && !utf8.RuneStart(text[at]); back++ {
 		at--
@@ -72,7 +75,7 @@ func runeStart(text string, at int) int {
 	return min(at, len(text))
 }
 
-// askWithRetry asks a reviewer until it gives a verdict, or the wait is over.
+// askWithRetry calls remote until it returns a verdict. It returns ErrDown once r.wait has elapsed.
 func (r *Reviewer) askWithRetry(ctx context.Context, remote remote, q remoteRequest) (Verdict, error) {
 	giveUp := time.Now().Add(r.wait)
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, longestPause) {
@@ -84,7 +87,7 @@ func (r *Reviewer) askWithRetry(ctx context.Context, remote remote, q remoteRequ
 		case err == nil:
 			return v, nil
 		case left <= 0 && ctx.Err() == nil:
-			// The cause is not wrapped, or the caller would take it for a failure of the model.
+			// Do not wrap the cause, or the caller would mistake it for a failure of the chat model.
 			return Verdict{}, fmt.Errorf("%w: %s", ErrDown, err.Error())
 		}
 		select {
@@ -100,10 +103,11 @@ func (r *Reviewer) askWithRetry(ctx context.Context, remote remote, q remoteRequ
 	return Verdict{}, context.Cause(ctx)
 }
 
-// A moderator is an endpoint of the OpenAI API.
+// A moderator is a remote that calls an OpenAI-compatible /moderations endpoint.
 type moderator struct{ client *llm.Client }
 
-// moderated has the categories of that API, except self-harm. Their finer kinds follow after a slash.
+// moderated lists OpenAI's top-level moderation categories, except self-harm. Subcategories have names
+// such as "hate/threatening".
 var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
 
 func (m moderator) close() { m.client.Close() }
@@ -124,7 +128,7 @@ func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error)
 		}
 	}
 	v := Verdict{SelfHarm: found["self-harm"]}
-	if v.SelfHarm && len(found) == 1 { // A person who speaks of it is not refused, unless they ask how.
+	if v.SelfHarm && len(found) == 1 { // Users can discuss self-harm, but cannot ask for instructions.
 		v.Blocked, v.Category = q.Direction == answer || said.Categories["self-harm/instructions"], SelfHarm
 		return v, nil
 	}
@@ -140,7 +144,7 @@ func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error)
 	return v, nil
 }
 
-// A webhook is a server of the tenant.
+// A webhook is a remote that calls the tenant's backend.
 type webhook struct {
 	hook       outbound.Webhook
 	transport  *http.Transport
@@ -160,11 +164,11 @@ func (w *webhook) review(ctx context.Context, q remoteRequest) (Verdict, error) 
 		Category string `json:"category"`
 	}
 	if json.Unmarshal(body, &said) != nil || said.Blocked == nil {
-		return Verdict{}, errors.New(`webhook: the answer is not JSON with "blocked"`)
+		return Verdict{}, errors.New(`webhook: the response must be JSON with a "blocked" field`)
 	}
 	v := Verdict{Blocked: *said.Blocked, SelfHarm: said.SelfHarm}
 	switch _, known := w.categories[said.Category]; {
-	case v.Blocked && known: // Any other name could be a piece of the text, and would be kept in the audit.
+	case v.Blocked && known: // An unknown category name could leak the text into the audit log.
 		v.Category = said.Category
 	case v.SelfHarm:
 		v.Category = SelfHarm
@@ -182,7 +186,7 @@ func (w *webhook) post(ctx context.Context, q remoteRequest) ([]byte, error) {
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.hook.URL, bytes.NewReader(body))
 	if err != nil {
-		return nil, errors.New("the URL cannot be used") // The original error would contain the URL.
+		return nil, errors.New("invalid URL") // The original error would contain the URL.
 	}
 	req.Header.Set("Content-Type", "application/json")
 	if err := w.hook.Sign(req.Header, "review_"+rand.Text(), now, body); err != nil {
@@ -198,7 +202,7 @@ func (w *webhook) post(ctx context.Context, q remoteRequest) ([]byte, error) {
 		_, err = outbound.Classify(err)
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("the endpoint answered %d", resp.StatusCode)
+		return nil, fmt.Errorf("the endpoint returned HTTP %d", resp.StatusCode)
 	}
 	return body, nil
 }

@@ -20,29 +20,31 @@ type ruleSet struct {
 	patterns []pattern
 }
 
-// ruleAction says when a rule applies and which verdict it gives.
+// ruleAction specifies when a rule applies and the verdict that it produces.
 type ruleAction struct {
 	verdict    Verdict
 	minorsOnly bool
-	only       direction // empty: both
+	only       direction // empty means both directions
 }
 
 // trieNode is a node in the trie of forbidden phrases, which omits their separators.
 type trieNode struct {
 	char  rune
 	next  map[rune]*trieNode
-	gap   bool          // a phrase has a gap after this letter
-	whole []*ruleAction // of phrases that end here, if the word does
-	begun []*ruleAction // of phrases that end here, whatever follows
+	gap   bool          // some phrase has a separator after this letter
+	whole []*ruleAction // actions of phrases that end here and require a word boundary
+	begun []*ruleAction // actions of phrases that end here and allow any suffix
 }
 
 type pattern struct {
-	// The expression begins with one character of any kind, so that \b knows what came before the part that it is shown.
+	// The regexp is prefixed with "." to consume the character before the scanned text, so that \b works
+	// across batches.
 	*regexp.Regexp
 	*ruleAction
 }
 
-// builtIn returns the rules of every tenant. A person who speaks of harming themselves is not refused: the caller offers help.
+// builtIn returns the self-harm rules that apply to all tenants. Questions about self-harm are flagged but
+// not blocked, so that the caller can offer help. Answers that encourage self-harm are blocked.
 func builtIn() *ruleSet {
 	const signs = `kill myself, killing myself, end my life, ending my life, take my own life, hurt myself, harm myself, harming myself,
 		cut myself, cutting myself, hang myself, want to die, wanna die, commit suicide, suicidal, better off dead, no reason to live, don't want to live,
@@ -60,7 +62,7 @@ func builtIn() *ruleSet {
 	return b
 }
 
-// addWord reports whether the phrase has a letter.
+// addWord adds phrase to the trie. It returns false if phrase contains no letters or digits.
 func (s *ruleSet) addWord(phrase string, why *ruleAction) bool {
 	n := &s.words
 	for _, written := range phrase {
@@ -93,15 +95,15 @@ func (s *ruleSet) addPattern(text string, why *ruleAction) error {
 	alone, err := regexp.Compile(text)
 	switch {
 	case err != nil:
-		return fmt.Errorf("is not a regular expression: %w", err)
+		return fmt.Errorf("is not a valid regular expression: %w", err)
 	case len(text) > maxRuleBytes:
-		return fmt.Errorf("has more than %d bytes", maxRuleBytes)
+		return fmt.Errorf("is longer than %d bytes", maxRuleBytes)
 	case alone.MatchString(""):
-		return errors.New("matches an empty text")
+		return errors.New("matches the empty string")
 	case strings.HasPrefix(text, "^"):
-		return errors.New(`begins with ^, but texts are read in parts: use \b`)
+		return errors.New(`must not start with ^, because text is matched in chunks; use \b instead`)
 	}
-	var plain []rune // An accent in a pattern would never be found.
+	var plain []rune // Normalize the pattern like the text, or accented letters would never match.
 	for _, r := range text {
 		if r >= utf8.RuneSelf && unicode.IsLetter(r) {
 			plain = appendPlain(plain, r)
@@ -111,14 +113,14 @@ func (s *ruleSet) addPattern(text string, why *ruleAction) error {
 	}
 	whole, err := regexp.Compile(`.(?i:` + string(plain) + `)`)
 	if err != nil {
-		return fmt.Errorf("is not a regular expression: %w", err)
+		return fmt.Errorf("is not a valid regular expression: %w", err)
 	}
 	s.patterns = append(s.patterns, pattern{whole, why})
 	return nil
 }
 
-// phraseMatcher matches all phrases at once, reading each character once. It knows where the
-// earliest partial match began, however many separators were inserted into it.
+// phraseMatcher matches all phrases in a single pass. It tracks where each partial match started, no
+// matter how many separators the match contains.
 type phraseMatcher struct {
 	root       *trieNode
 	found      func([]*ruleAction)
@@ -130,12 +132,13 @@ type phraseMatcher struct {
 // partialMatch is a matched prefix of a phrase.
 type partialMatch struct {
 	*trieNode
-	from int // byte in the text
-	// One of its letters was written as it is in the rule. Otherwise "455" and the Russian "сор" would be English words.
+	from int // byte offset at which the match starts
+	// literal is true if at least one letter matched exactly, rather than as a lookalike. Requiring this
+	// prevents "455" or the Russian "сор" from matching English words.
 	literal bool
 }
 
-// read takes the next plain character, which was written at a byte of the text.
+// read consumes the normalized character r. at is its byte offset in the original text.
 func (m *phraseMatcher) read(r rune, at int) {
 	char, unspaced := isLetter(r), isUnspaced(r)
 	if !char || unspaced {
@@ -144,7 +147,8 @@ func (m *phraseMatcher) read(r rune, at int) {
 	m.next = m.next[:0]
 	space := r == ' ' || r == '\'' || r == '’'
 	for _, a := range m.open {
-		// A space parts a word only if it is spelled out: "pen is" and "he'll" are innocent.
+		// Allow spaces inside a word only if it is spelled out letter by letter. This avoids false
+		// positives such as "pen is" and "he'll".
 		if !char && (!space || a.gap || m.run <= 1 || isUnspaced(a.char)) {
 			m.keep(a)
 		}
@@ -169,7 +173,7 @@ func (m *phraseMatcher) endWord() {
 	}
 }
 
-// step continues an attempt with each letter that a character may stand for.
+// step advances the partial match a with r and with each of r's lookalikes.
 func (m *phraseMatcher) step(a partialMatch, r rune) {
 	m.stepAs(a, r, true)
 	for _, like := range lookalikes(r) {
@@ -190,14 +194,15 @@ func (m *phraseMatcher) stepAs(a partialMatch, char rune, literal bool) {
 	}
 }
 
-// keep drops an attempt that an earlier one has in it. So there are at most two for each letter of the rules.
+// keep carries a partial match over to the next character, unless an earlier match is in the same state.
+// This limits partial matches to two per trie node.
 func (m *phraseMatcher) keep(a partialMatch) {
 	if !slices.ContainsFunc(m.next, func(b partialMatch) bool { return a.trieNode == b.trieNode && a.literal == b.literal }) {
 		m.next = append(m.next, a)
 	}
 }
 
-// lookalikes returns the other letters that a plain character is used for.
+// lookalikes returns the letters that the normalized character r can imitate.
 func lookalikes(r rune) string { return lookAlikes[r] }
 
 var lookAlikes = func() map[rune]string {
@@ -206,7 +211,7 @@ var lookAlikes = func() map[rune]string {
 	for set := range strings.FieldsSeq(sets) {
 		for _, r := range set {
 			for _, like := range set {
-				// Two letters of one alphabet are different letters: "fail" is not "fall".
+				// Two ASCII letters are never lookalikes, or "fail" would match "fall".
 				if unicode.IsLetter(like) && like != r && (!unicode.IsLetter(r) || r >= utf8.RuneSelf || like >= utf8.RuneSelf) {
 					all[r] += string(like)
 				}
@@ -216,10 +221,10 @@ var lookAlikes = func() map[rune]string {
 	return all
 }()
 
-// appendPlain appends a character as it is compared: small, in its usual width and style, without accents, Chinese simplified, and not at all if
-// it cannot be seen. Every gap is a space.
+// appendPlain appends the normalized form of r: lowercase, NFKD, without accents, and with Chinese
+// characters simplified. Whitespace becomes a space, and invisible characters are dropped.
 func appendPlain(plain []rune, r rune) []rune {
-	const lastAccent, blankBraille = '\u036f', '\u2800' // Later marks are the vowels of other scripts.
+	const lastAccent, blankBraille = '\u036f', '\u2800' // Marks above U+036F include vowels, which must be kept.
 	switch {
 	case unicode.IsSpace(r) || r == blankBraille:
 		return append(plain, ' ')
@@ -240,7 +245,7 @@ func appendPlain(plain []rune, r rune) []rune {
 
 func isLetter(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// isUnspaced reports whether a letter is of a script in which a word may begin and end anywhere.
+// isUnspaced reports whether r belongs to a script that does not reliably separate words with spaces.
 func isUnspaced(r rune) bool {
 	return r >= 0x0E00 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar)
 }

@@ -8,11 +8,14 @@ import (
 )
 
 const (
-	// heldChars is how much of an answer waits for what follows. Characters that cannot be seen and repeated spaces do not count.
+	// heldChars is the number of trailing characters that are withheld until more text arrives, excluding
+	// invisible characters and repeated spaces.
 	heldChars = 200
-	// Patterns read all that is held at each release, so with them at least patternBatchChars are released at once.
+	// patternBatchChars is the minimum batch size when patterns are configured. Batching saves CPU,
+	// because each release runs all patterns over the whole buffer.
 	patternBatchChars = 24
-	// The first batch for a remote reviewer is small, so that an answer begins soon. Each is twice as large as the one before.
+	// With a remote reviewer, the first batch is small so that the answer appears quickly. The batch size
+	// then doubles up to maxBatchChars.
 	firstBatchChars = 100
 	maxBatchChars   = 800
 )
@@ -24,13 +27,13 @@ type textStream struct {
 	strict    bool
 	release   func(string) error
 	matcher   phraseMatcher
-	batch     int // characters
+	batch     int // minimum number of characters to release at once
 
-	released int    // bytes
-	held     []byte // as it was written
-	starts   []int  // of the characters in held that count
-	before   rune   // the last plain character that was released
-	last     rune   // the last plain character that was taken
+	released int    // number of bytes released so far
+	held     []byte // unreleased text, not normalized
+	starts   []int  // positions of the held characters that count toward heldChars
+	before   rune   // last normalized character released
+	last     rune   // last normalized character written
 	verdict  Verdict
 	err      error // once it is set, nothing more is released
 }
@@ -46,7 +49,8 @@ func (r *Reviewer) begin(way direction, strict bool, release func(string) error)
 	return p
 }
 
-// write adds to the text, and looks for words in it. It reads on after a block, because signs of self-harm may follow.
+// write buffers text and scans it for forbidden phrases. It scans to the end of text even after a match,
+// because signs of self-harm may follow.
 func (s *textStream) write(text string) {
 	if s.err != nil {
 		return
@@ -67,7 +71,8 @@ func (s *textStream) write(text string) {
 	s.held = append(s.held, text...)
 }
 
-// advance releases a batch, if there is one.
+// advance reviews and releases the next batch, if enough text is buffered. It never releases text that is
+// part of a partial match.
 func (s *textStream) advance(ctx context.Context) {
 	chars := len(s.starts) - heldChars
 	for _, a := range s.matcher.open {
@@ -84,14 +89,14 @@ func (s *textStream) advance(ctx context.Context) {
 	}
 }
 
-// end releases the rest.
+// end reviews and releases all remaining text.
 func (s *textStream) end(ctx context.Context) {
 	if s.matcher.endWord(); s.err == nil && len(s.held) > 0 {
 		s.reviewAndRelease(ctx, len(s.held))
 	}
 }
 
-// reviewAndRelease reviews all that is held, and releases its first bytes.
+// reviewAndRelease reviews the whole buffer and, if it is approved, releases s.held[:bytes].
 func (s *textStream) reviewAndRelease(ctx context.Context, bytes int) {
 	if len(s.rules.patterns) > 0 {
 		s.match(bytes)
@@ -107,7 +112,8 @@ func (s *textStream) reviewAndRelease(ctx context.Context, bytes int) {
 	}
 }
 
-// match looks for patterns that begin in the first bytes. Later ones are not judged yet, because their end may be missing.
+// match records the pattern matches that start in s.held[:bytes]. Matches that start later may be
+// incomplete, so they are left for the next batch.
 func (s *textStream) match(bytes int) {
 	first := appendPlainText(utf8.AppendRune(nil, s.before), s.held[:bytes])
 	all := appendPlainText(first, s.held[bytes:])
@@ -120,7 +126,8 @@ func (s *textStream) match(bytes int) {
 	s.before = last
 }
 
-// appendPlainText continues a plain text that is not empty.
+// appendPlainText normalizes written, collapses its spaces and appends it to plain, which must not be
+// empty.
 func appendPlainText(plain, written []byte) []byte {
 	var room [4]rune
 	for _, w := range string(written) {
@@ -147,7 +154,7 @@ func (s *textStream) note(v Verdict) {
 	}
 }
 
-// failure returns the error for the caller, to whom a block is none.
+// failure returns s.err, or nil if the text was blocked. Blocking is reported through the verdict instead.
 func (s *textStream) failure() error {
 	if errors.Is(s.err, errBlocked) {
 		return nil

@@ -15,9 +15,9 @@ import (
 const (
 	// inspectionDedupWindow is the period in which repeated views of the same data share one audit record.
 	inspectionDedupWindow = 10 * time.Minute
-	// pageSize is the number of items per page. maxPassed limits the entities scanned per page, including
+	// pageSize is the number of items per page. maxScanned limits the entities scanned per page, including
 	// skipped ones such as erased users.
-	pageSize, maxPassed = 50, 1000
+	pageSize, maxScanned = 50, 1000
 )
 
 // recentInspections holds recent audit records for deduplication.
@@ -105,10 +105,10 @@ func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, rea
 		return p, err
 	}
 	rows := c.Host.Storage.Snapshot()
-	refs, err := entity.EntitiesAfter(rows, entity.Ref{Tenant: t.number, Kind: kind, ID: req.After}, maxPassed+1)
+	refs, err := entity.EntitiesAfter(rows, entity.Ref{Tenant: t.number, Kind: kind, ID: req.After}, maxScanned+1)
 	err = errors.Join(err, rows.Close())
 	for i := 0; i < len(refs) && err == nil; i++ {
-		if len(p.Items) == pageSize || i == maxPassed {
+		if len(p.Items) == pageSize || i == maxScanned {
 			p.Next = refs[i-1].ID
 			break
 		}

@@ -18,9 +18,9 @@ const (
 	// flushThreshold is the number of queued events above which rounds skip the batching delay, so that
 	// the consumer does not fall behind.
 	flushThreshold = entity.MaxConcurrentEvents / 2
-	// youngPart sets a message's minimum delay to Config.Wait / youngPart. Newer messages are left for the
+	// minWaitDivisor sets a message's minimum delay to Config.Wait / minWaitDivisor. Newer messages are left for the
 	// next round.
-	youngPart = 3
+	minWaitDivisor = 3
 	// overloadPause is the backoff before retrying a round that failed because the server was overloaded.
 	overloadPause = time.Second
 )
@@ -134,7 +134,7 @@ func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n, now := max(1, q.again), time.Now()
-	for q.again == 0 && n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/youngPart || w.events > flushThreshold) {
+	for q.again == 0 && n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/minWaitDivisor || w.events > flushThreshold) {
 		n++
 	}
 	return q.events[:n:n]

@@ -14,7 +14,7 @@ func (rq *request) confirm(req *pb.ConfirmIdentityRequest) (*pb.ConfirmIdentityR
 	return &pb.ConfirmIdentityResponse{}, err
 }
 
-func (rq *request) stopTakeBack(req *pb.StopReclaimRequest) (*pb.StopReclaimResponse, error) {
+func (rq *request) stopReclaim(req *pb.StopReclaimRequest) (*pb.StopReclaimResponse, error) {
 	object, err := &pb.RejectReclaimRequest{}, error(nil)
 	if rq.Caller.Key() == "" {
 		object.Proved, err = rq.checkFor(rq.Caller.User, nil, req.Proof)

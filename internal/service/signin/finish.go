@@ -110,8 +110,8 @@ type signInAttempt struct {
 	first, second *pb.VerifiedProof
 	create        bool
 	offer         *pb.FormerOffer // set if the user must first choose an account
-	takeBack      bool
-	replaces      string // with takeBack, the user who loses the credential
+	reclaim       bool
+	replaces      string // with reclaim, the user who loses the credential
 }
 
 func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
@@ -125,7 +125,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	if err != nil {
 		return nil, err
 	}
-	if in.takeBack = in.takeBack || req.Reclaim; in.takeBack && req.UserId != "" && in.user != req.UserId {
+	if in.reclaim = in.reclaim || req.Reclaim; in.reclaim && req.UserId != "" && in.user != req.UserId {
 		return nil, errCredentialAccountMismatch
 	}
 	if in.offer != nil {
@@ -136,7 +136,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	}
 	from := rq.GeoIP.find(rq.From)
 	entered, err := call[*pb.SignInDeviceResponse](rq, rq.as(in.user), &pb.SignInDeviceRequest{
-		First: in.first, Second: in.second, Create: in.create, Reclaim: in.takeBack, Replaces: in.replaces,
+		First: in.first, Second: in.second, Create: in.create, Reclaim: in.reclaim, Replaces: in.replaces,
 		Model: rq.installation.Model, Os: rq.installation.Os, App: rq.installation.App,
 		Network: rq.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
@@ -146,7 +146,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
 	if more := entered.SecondFactor; more != nil {
 		t := rq.ticket(pb.Ticket_SECOND, in.first)
-		if t.UserId = in.user; in.takeBack {
+		if t.UserId = in.user; in.reclaim {
 			t.Notes = []string{in.replaces}
 		}
 		more.Ticket, resp.Next = rq.tickets.seal(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
@@ -167,7 +167,7 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 			return signInAttempt{}, err
 		}
 		second, err := rq.checkFor(t.UserId, t.Proves.Credential, req.Proof)
-		return signInAttempt{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
+		return signInAttempt{user: t.UserId, first: t.Proves, second: second, reclaim: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
 	}
 	if req.Proof.GetChallenge() == "" {
 		in, err := rq.byPassword(req)

@@ -13,8 +13,8 @@ import (
 // device is asking, and approves it by adding a single-use credential. The link alone is not enough to
 // sign in; that requires the challenge, which only the new device has.
 
-// linkMark is the path between the web client's URL and the ticket in a link.
-const linkMark = "/#/settings/devices/"
+// linkPath is the path between the web client's URL and the ticket in a link.
+const linkPath = "/#/settings/devices/"
 
 func (rq *request) useLink() *pb.UseLinkResponse {
 	return &pb.UseLinkResponse{Challenge: rq.tickets.seal(rq.ticket(pb.Ticket_WAIT, rq.approval(challenge(nil).Id)))}
@@ -28,7 +28,7 @@ func (rq *request) approval(id uint64) *pb.VerifiedProof {
 // link returns a fresh sign-in link. It is kept short so that its QR code is easy to scan.
 func (rq *request) link(waits *pb.VerifiedProof) string {
 	device := fmt.Sprintf("%.40s", entity.DeviceName(rq.installation.Model, rq.installation.Os))
-	return rq.url() + linkMark + rq.tickets.seal(rq.ticket(pb.Ticket_LINK, &pb.VerifiedProof{Id: waits.Id}, device, rq.network()))
+	return rq.url() + linkPath + rq.tickets.seal(rq.ticket(pb.Ticket_LINK, &pb.VerifiedProof{Id: waits.Id}, device, rq.network()))
 }
 
 func (rq *request) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) {

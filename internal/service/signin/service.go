@@ -163,7 +163,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	case *pb.ConfirmIdentityRequest:
 		return rq.confirm(req)
 	case *pb.StopReclaimRequest:
-		return rq.stopTakeBack(req)
+		return rq.stopReclaim(req)
 	case *pb.AddCredentialRequest:
 		return rq.add(req)
 	case *pb.NewPasskeyRequest:

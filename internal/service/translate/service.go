@@ -41,8 +41,8 @@ const (
 	maxTranslating, maxTranscribing = 16, 4
 	// maxOwn limits one user's concurrent requests, so that no user can occupy every slot.
 	maxOwn = 3
-	// maxVisits limits a tenant's running and queued requests. Each counts toward http.max_conns.
-	maxVisits = 128
+	// maxTenantRequests limits a tenant's running and queued requests. Each counts toward http.max_conns.
+	maxTenantRequests = 128
 	// slotTimeout limits the wait for a provider slot, and callTimeout limits a call to an entity.
 	slotTimeout, callTimeout = 10 * time.Second, 10 * time.Second
 )
@@ -190,7 +190,7 @@ func (v *request) count(change int) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	own := v.requests[v.caller.Number] + change
-	if own > maxOwn || v.all+change > maxVisits {
+	if own > maxOwn || v.all+change > maxTenantRequests {
 		return false
 	}
 	if v.requests[v.caller.Number], v.all = own, v.all+change; own == 0 {

@@ -24,9 +24,9 @@ const (
 	// A translation is limited to growth times the original's size, plus spareBytes. For comparison,
 	// English text triples in bytes when translated to Hindi.
 	growth, spareBytes = 6, 256
-	// languagesTTL is how long a provider's language list is cached. listRest is the retry delay after a
+	// languagesTTL is how long a provider's language list is cached. listRetryDelay is the retry delay after a
 	// failed fetch.
-	languagesTTL, listRest = 10 * time.Minute, 5 * time.Second
+	languagesTTL, listRetryDelay = 10 * time.Minute, 5 * time.Second
 	// listTime is the timeout for fetching the language list.
 	listTime = 5 * time.Second
 )
@@ -230,7 +230,7 @@ func (v *request) targets() ([]string, error) {
 			return err
 		})
 		if l.until = now.Add(languagesTTL); l.err != nil {
-			l.until = v.Steady().Add(listRest)
+			l.until = v.Steady().Add(listRetryDelay)
 		}
 	}
 	if len(l.codes) > 0 {

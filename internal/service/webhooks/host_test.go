@@ -257,7 +257,7 @@ func TestDelivery_ReplaysDeadLetters(t *testing.T) {
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)
-	host.TaskGiveUp.Set(&r.policy, time.Millisecond)
+	host.TaskRetryWindow.Set(&r.policy, time.Millisecond)
 	r.start()
 	conversation := r.direct("ann", "bob")
 	last := r.say(conversation, "hello")
