@@ -2,7 +2,7 @@ package web
 
 import _ "embed"
 
-// The sources that the documentation shares with the client.
+// Web client assets that the documentation also uses.
 var (
 	// Stylesheet is the client's base CSS.
 	//go:embed src/ui/kith.css
@@ -12,7 +12,7 @@ var (
 	//go:embed public/art/kith.svg
 	Logo string
 
-	// Types has the types of all methods and events, in TypeScript.
+	// Types contains the TypeScript definitions of all methods and events.
 	//go:embed src/api/types.gen.ts
 	Types string
 )

@@ -10,7 +10,7 @@ import (
 //go:embed dist console/dist
 var dist embed.FS
 
-// Files returns the built files by their paths on the server; index.html is the page.
+// Files returns the built web client, with index.html at the root.
 func Files() fs.FS { return subFS("dist") }
 
 // Console returns the built files of the operator console.
@@ -19,7 +19,7 @@ func Console() fs.FS { return subFS("console/dist") }
 func subFS(name string) fs.FS {
 	files, err := fs.Sub(dist, name)
 	if err != nil {
-		panic(err) // Not possible: the folder is embedded.
+		panic(err) // Unreachable: the directory is embedded.
 	}
 	return files
 }

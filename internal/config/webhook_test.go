@@ -46,10 +46,10 @@ func TestWebhook_IsConfiguredPerTenant(t *testing.T) {
 
 func TestWebhook_InvalidValueIsRejectedWithoutEcho(t *testing.T) {
 	cases := []struct{ set, want string }{
-		{"url=http://hooks.example.com/canary", "tenants.acme.webhook.url is http"},
-		{"url=https://127.0.0.1/canary", "tenants.acme.webhook.url leads to 127.0.0.1, which is not a public address"},
+		{"url=http://hooks.example.com/canary", "tenants.acme.webhook.url uses unencrypted http"},
+		{"url=https://127.0.0.1/canary", "tenants.acme.webhook.url points to 127.0.0.1, which is not a public address"},
 		{"url=", "tenants.acme.webhook.url is missing"},
-		{"secret=", "tenants.acme.webhook.secret has 0 secrets"},
+		{"secret=", "tenants.acme.webhook.secret contains 0 secrets"},
 		{"secret=canary", "command lines are visible to other users"},
 		{"url=https://hooks.example.com/?key=canary", "or the environment variable KITH_TENANTS__ACME__WEBHOOK__URL"},
 		{"ulr=x", "did you mean tenants.acme.webhook.url?"},
@@ -63,7 +63,7 @@ func TestWebhook_InvalidValueIsRejectedWithoutEcho(t *testing.T) {
 			t.Errorf("%s: the error repeats a secret: %v", c.set, err)
 		}
 	}
-	const wrong = "tenants.acme.webhook.secret number 1 must be whsec_ followed by 24 to 64 bytes in base64"
+	const wrong = "tenants.acme.webhook.secret entry 1 must be whsec_ followed by 24 to 64 bytes in base64"
 	_, err := loadTextIn(t, []string{"KITH_TENANTS__ACME__WEBHOOK__SECRET=canary"}, webhookFile)
 	if err == nil || !strings.Contains(err.Error(), wrong) || strings.Contains(err.Error(), "canary") {
 		t.Errorf("a wrong secret in the environment: %v", err)

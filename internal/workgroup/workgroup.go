@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// ErrPanicked is what Try returns after a panic.
-var ErrPanicked = errors.New("it has panicked; the log says where")
+// ErrPanicked is returned by Try when its function panics.
+var ErrPanicked = errors.New("recovered from a panic; see the log for the stack trace")
 
 // Group manages the goroutines of one background service.
 type Group struct {
@@ -24,11 +24,11 @@ type Group struct {
 	ctx, graceCtx       context.Context
 	cancel, cancelGrace context.CancelFunc
 
-	mu      sync.Mutex // held to call cancel, and to begin a goroutine
+	mu      sync.Mutex // prevents Go from racing with Stop
 	running sync.WaitGroup
 }
 
-// New returns a Group without goroutines.
+// New returns an empty Group that reports panics to log.
 func New(log *slog.Logger) *Group {
 	g := &Group{log: log, ready: make(chan struct{})}
 	g.graceCtx, g.cancelGrace = context.WithCancel(context.Background())
@@ -56,7 +56,8 @@ func (g *Group) WaitReady() bool {
 	}
 }
 
-// Go begins work that ends with Stop at the latest, and reports whether it has. Work that owes somebody an answer uses Try.
+// Go runs work in a new goroutine, or returns false if the group is stopped. work must return when the
+// group stops. Panics are only logged, so use Try inside work if a caller is waiting for a result.
 func (g *Group) Go(work func()) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -70,13 +71,14 @@ func (g *Group) Go(work func()) bool {
 	return true
 }
 
-// Try calls work, and returns its error or ErrPanicked.
+// Try calls work synchronously and returns its error. If work panics, Try logs the panic and returns
+// ErrPanicked.
 func (g *Group) Try(work func() error) (err error) {
 	defer g.recoverPanic(&err)
 	return work()
 }
 
-// recoverPanic logs only the type of a panic, because its value may have what somebody has written.
+// recoverPanic logs a panic's type and stack. It omits the value, which could contain user content.
 func (g *Group) recoverPanic(err *error) {
 	if p := recover(); p != nil {
 		g.log.Error("a consumer panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
@@ -84,7 +86,8 @@ func (g *Group) recoverPanic(err *error) {
 	}
 }
 
-// Stop ends Context at once, and GraceContext after a grace or with ctx. It returns when all goroutines have ended.
+// Stop cancels Context and waits for all goroutines to return. It cancels GraceContext when the grace
+// period ends or ctx is done.
 func (g *Group) Stop(ctx context.Context, grace time.Duration) {
 	g.mu.Lock()
 	g.cancel()
@@ -96,7 +99,7 @@ func (g *Group) Stop(ctx context.Context, grace time.Duration) {
 	g.cancelGrace()
 }
 
-// Sleep waits, and reports whether a context has lasted.
+// Sleep waits for d and returns true, or returns false as soon as ctx is done.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

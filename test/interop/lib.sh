@@ -1,4 +1,4 @@
-# Shared functions of the entries' run scripts. See "Interoperability tests" in CONTRIBUTING.md.
+# Helpers for each suite's run script. See "Interoperability tests" in CONTRIBUTING.md.
 set -euo pipefail
 : "${INTEROP_CACHE:?is not set; run this through make interop}"
 
@@ -11,7 +11,7 @@ fail() { echo "${entry##*/}: $1" >&2; exit 1; }
 # require PROGRAM HINT fails unless PROGRAM is installed.
 require() { command -v "$1" >/dev/null || fail "$1 is not installed. $2"; }
 
-# use_environment installs the entry's environment.yml, unless it is cached, and puts it on PATH.
+# use_environment installs the suite's environment.yml, unless it is cached, and puts it on PATH.
 use_environment() {
 	local prefix=$INTEROP_CACHE/${entry##*/}-env spec=$entry/environment.yml
 	if ! cmp -s "$spec" "$prefix/environment.yml"; then

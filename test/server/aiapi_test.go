@@ -155,12 +155,12 @@ func TestAIAPI_RefusedRequestIsNeitherCountedNorSent(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	w.chat(strings.Repeat("a", 1<<20)).Want(t, 413, `{"error":{"code":"too_large"`)
 	for body, want := range map[string]string{
-		`[]`: "an object of JSON", chatBody("a") + "}": "an object of JSON", "\xff": "UTF-8", strings.Repeat("[", 100_000): "an object of JSON",
-		`{"model":"sage"}`: `"param":"messages"`, `{"model":"sage","messages":[null]}`: "the role", `{"messages":[{"role":7}]}`: `"param":"messages.role"`,
-		`{"messages":[{"role":"user","content":[{"type":"image_url"}]}]}`: "only read text",
+		`[]`: "a JSON object", chatBody("a") + "}": "a JSON object", "\xff": "UTF-8", strings.Repeat("[", 100_000): "a JSON object",
+		`{"model":"sage"}`: `"param":"messages"`, `{"model":"sage","messages":[null]}`: "role must be", `{"messages":[{"role":7}]}`: `"param":"messages.role"`,
+		`{"messages":[{"role":"user","content":[{"type":"image_url"}]}]}`: "content must be text",
 		chatBody("a", `"temperature":"hot"`):                              `"param":"temperature"`, chatBody("a", `"logprobs":true`): "logprobs", chatBody("a", `"max_tokens":-1`): "negative",
-		chatBody("a", `"tools":[{"type":"web_search"}]`): "a function", chatBody("a", `"kith_tools":["send_message"]`): "Kith's tools are",
-		chatBody("a", `"kith_tools":["find_people"],"tools":[{"type":"function","function":{"name":"fetch"}}]`): "both",
+		chatBody("a", `"tools":[{"type":"web_search"}]`): "a function", chatBody("a", `"kith_tools":["send_message"]`): "kith_tools can contain only",
+		chatBody("a", `"kith_tools":["find_people"],"tools":[{"type":"function","function":{"name":"fetch"}}]`): "cannot be combined",
 	} {
 		w.Post(t, "chat/completions", body, w.ann...).Want(t, 400, want)
 	}

@@ -302,8 +302,8 @@ func TestConfig_ExplainsErrors(t *testing.T) {
 		WhenDown: "pass", Wait: -1, Webhook: Webhook{URL: "http://example.com"}, Moderation: llm.Endpoint{Model: "m"},
 		Rules: map[string]Rule{"Bad Name": {}, "a": {Words: []string{"**"}, Patterns: []string{"(", "x*", "^a", `\Qa`}}},
 	}.Validate()
-	for _, want := range []string{"when_down ", "wait ", "webhook.url ", "webhook.secret ", "moderation.url ", "rules.Bad Name ", "rules.a.words number 1",
-		"rules.a.patterns number 1", "rules.a.patterns number 2", "rules.a.patterns number 3", "rules.a.patterns number 4"} {
+	for _, want := range []string{"when_down ", "wait ", "webhook.url ", "webhook.secret ", "moderation.url ", "rules.Bad Name ", "rules.a.words entry 1",
+		"rules.a.patterns entry 1", "rules.a.patterns entry 2", "rules.a.patterns entry 3", "rules.a.patterns entry 4"} {
 		if !strings.Contains("\n"+fmt.Sprint(err), "\n"+want) {
 			t.Errorf("got %v, want a line that begins with %q", err, want)
 		}

@@ -17,18 +17,19 @@ import (
 )
 
 const (
-	// checkEvery is how often an answer asks whether it may go on: a model may be silent when its person signs out or takes
-	// their consent back. What rests on a grant is also checked before each piece.
+	// checkEvery is how often a running request rechecks its authorization, so that signing out or
+	// withdrawing consent cancels it even while the model sends nothing. Answers that use granted data are
+	// also checked before each chunk.
 	checkEvery = 500 * time.Millisecond
-	// roomWithin bounds the wait for room at a model.
+	// roomWithin limits the wait for a free stream slot on the model.
 	roomWithin = 30 * time.Second
 )
 
-// help is for somebody whose question has signs of self-harm.
-const help = "If you are going through something very hard, a person can help more than an assistant: " +
-	"please talk to somebody whom you trust, or find a helpline at findahelpline.com. If you are in danger now, call your emergency number."
+// help is the crisis support message for a user whose question shows signs of self-harm.
+const help = "If you are going through a difficult time, a person can help more than an assistant can. " +
+	"Please talk to someone you trust, or find a helpline at findahelpline.com. If you are in immediate danger, call your local emergency number."
 
-// refusals has the errors for the refusals of Assistants.Admit and of the reviewer.
+// refusals maps the endings of rejected or aborted answers to API errors.
 var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 	pb.Generated_NO_CONSENT:     {Status: http.StatusForbidden, Code: "consent_required", Err: errAIConsentRequired},
 	pb.Generated_REFUSED:        {Status: http.StatusForbidden, Err: errAINotAllowed},
@@ -46,13 +47,14 @@ type admittedRequest struct {
 	*assistants.Pipeline
 	api  *API
 	q    *httpapi.AIRequest
-	stop func() // ends the checks
+	stop func() // stops the periodic authorization checks
 
 	texts pb.UseTexts
-	tools []string // of Kith, which were run
+	tools []string // names of the built-in tools that ran
 }
 
-// A receipt says what a model was shown. Its fields are those of pb.AnswerReceipt, and Kith's tools that were run.
+// A receipt lists the data that was sent to the model. It contains the fields of pb.AnswerReceipt, plus
+// the built-in tools that ran.
 type receipt struct {
 	Provider  string             `json:"provider"`
 	Model     string             `json:"model"`
@@ -66,7 +68,8 @@ type receipt struct {
 	Partial   bool               `json:"partial,omitempty"`
 }
 
-// admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
+// admit charges the request to the user's quota and creates its usage record. The returned context is
+// canceled if the user loses authorization or withdraws consent.
 func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *admittedRequest, error) {
 	pipeline := api.Worker.NewPipeline(a, q.Caller, q.Call)
 	switch refusal, err := pipeline.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
@@ -78,7 +81,7 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 	ctx, cancel := context.WithCancelCause(ctx)
 	checked := make(chan struct{})
 	u := &admittedRequest{Pipeline: pipeline, api: api, q: q, stop: func() { cancel(nil); <-checked }}
-	go func() { // It ends with stop, or with the inquiry.
+	go func() { // Exits when stop is called or the request is canceled.
 		defer close(checked)
 		for tick := time.Tick(checkEvery); ; {
 			select {
@@ -94,18 +97,19 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 	return ctx, u, nil
 }
 
-// isTransient reports whether a check could not be made. One of those between the pieces may be missed, because one follows the last.
+// isTransient reports whether an authorization check failed because of overload or rate limiting. Periodic
+// checks ignore such errors, because a final check runs after the last chunk.
 func isTransient(err error) bool {
 	return hasStatus(err, http.StatusServiceUnavailable, http.StatusTooManyRequests)
 }
 
-// hasStatus reports whether a call was refused in one of some ways.
+// hasStatus reports whether err is an AIError with either of the given HTTP statuses.
 func hasStatus(err error, one, other int) bool {
 	var refused *httpapi.AIError
 	return errors.As(err, &refused) && (refused.Status == one || refused.Status == other)
 }
 
-// checkAllowed fails if the question may not go on.
+// checkAllowed returns an error if the caller is no longer authorized or has withdrawn consent.
 func (a *admittedRequest) checkAllowed() error {
 	if err := a.q.Allowed(); err != nil {
 		return err
@@ -113,23 +117,24 @@ func (a *admittedRequest) checkAllowed() error {
 	return a.CheckConsent()
 }
 
-// review fails if a text must not go to the model.
+// review moderates text, and returns an error if it must not be sent to the model.
 func (a *admittedRequest) review(ctx context.Context, text string) error {
-	ending, err := a.Review(ctx, text, nil) // The checks end ctx.
+	ending, err := a.Review(ctx, text, nil) // No precondition is needed: the periodic checks cancel ctx.
 	if a.Outcome.Ending = ending; ending != 0 {
 		return cmp.Or(refusals[ending], refusals[pb.Generated_REFUSED])
 	}
 	return err
 }
 
-// acquire waits for room at the model, which conversations use too.
+// acquire waits up to roomWithin for a stream slot. The slots are shared with answers in conversations.
 func (a *admittedRequest) acquire(ctx context.Context) (leave func(), err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errAIAssistantBusy)
 	defer cancel()
 	return a.Acquire(ctx)
 }
 
-// recordDisclosure notes what the model is about to be shown, unless that may not be any more.
+// recordDisclosure rechecks authorization and consent, then records the data that is about to be sent to
+// the model.
 func (a *admittedRequest) recordDisclosure(messages []llm.Message) error {
 	if err := cmp.Or(a.q.Allowed(), processors.Assistant(a.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
 		return err
@@ -146,12 +151,13 @@ func (a *admittedRequest) receipt() receipt {
 	return shown
 }
 
-// complete completes the record of a question that has ended with err, and returns the error for the client.
+// complete stores the request's outcome in its usage record, and converts err to the error that the client
+// receives.
 func (a *admittedRequest) complete(err error) error {
 	a.stop()
-	ending, _ := a.Ending(moderation.Verdict{}, llm.Result{}, err) // Any other error has stopped it.
+	ending, _ := a.Ending(moderation.Verdict{}, llm.Result{}, err) // Unrecognized errors are recorded as STOPPED below.
 	if failure, ok := errors.AsType[*llm.ProviderError](err); ok {
-		a.api.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure)
+		a.api.Log.Warn("model request failed", "assistant", a.Assistant.Item.UserId, "error", failure)
 		ending, err = pb.Generated_FAILED, providerError(failure)
 	} else if refusals[ending] != nil {
 		err = refusals[ending]
@@ -161,7 +167,8 @@ func (a *admittedRequest) complete(err error) error {
 	return err
 }
 
-// providerError returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
+// providerError converts a provider failure to an API error. It does not forward the provider's status,
+// because a 401 would wrongly suggest that the caller's token is invalid.
 func providerError(f *llm.ProviderError) error {
 	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Err: errAIModelFailed, RetryAfter: f.RetryAfter, Final: !f.Transient}
 	switch f.Status {

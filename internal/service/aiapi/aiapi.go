@@ -37,7 +37,8 @@ var errNoModel = &httpapi.AIError{
 	Err: errAIModelNotFound,
 }
 
-// Models answers /v1/models with the tenant's assistants, or with one of them.
+// Models handles GET /v1/models, which lists the tenant's assistants. If q.Model is set, it returns only
+// that assistant.
 func (api *API) Models(_ context.Context, q *httpapi.AIRequest) (any, error) {
 	if q.Model != "" {
 		a, err := api.assistant(q, q.Model)
@@ -54,7 +55,8 @@ func (api *API) Models(_ context.Context, q *httpapi.AIRequest) (any, error) {
 	return object{"object": "list", "data": all}, err
 }
 
-// model describes an assistant. Nobody knows when it was created.
+// model formats an assistant as an OpenAI model object. The creation time is not tracked, so it is always
+// 0.
 func model(item *pb.AssistantItem) object {
 	return object{"id": nameOf(item), "object": "model", "created": 0, "owned_by": item.Provider, "name": item.Name, "description": item.About}
 }
@@ -84,7 +86,7 @@ func (api *API) firstAssistant(q *httpapi.AIRequest) (*assistants.Assistant, err
 func encode(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // Not possible: it has only strings and numbers.
+		panic(err) // Unreachable: v contains only strings and numbers.
 	}
 	return b
 }

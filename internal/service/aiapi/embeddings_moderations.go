@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// maxEmbedded bounds the texts of one request for embeddings, whose reply has up to 100 KB for each.
+	// maxEmbedded limits the inputs per embeddings request. Each input adds up to 100 KB to the response.
 	maxEmbedded = 64
-	// maxModerated bounds the texts of one request for verdicts. Each may be a request to a remote reviewer.
+	// maxModerated limits the inputs per moderation request. Each input can require a call to a remote
+	// reviewer.
 	maxModerated = 32
 )
 
-// Embeddings answers /v1/embeddings with the assistant's model for that.
+// Embeddings handles POST /v1/embeddings, using the assistant's embedding_model.
 func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
 	var req struct {
 		Model      string `json:"model"`
@@ -36,13 +37,13 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, er
 	case err != nil:
 		return nil, err
 	case a.EmbeddingModel == "":
-		return nil, invalid("model", "this assistant has no model for embeddings; the operator can give it one with embedding_model")
+		return nil, invalid("model", "this assistant does not support embeddings; the operator can enable them by setting embedding_model")
 	case len(req.Input) == 0 || len(req.Input) > maxEmbedded || slices.Contains(req.Input, ""):
-		return nil, invalid("input", "there must be from 1 to %d texts, and none of them empty", maxEmbedded)
+		return nil, invalid("input", "input must contain 1 to %d non-empty strings", maxEmbedded)
 	case req.Format != "" && req.Format != "float" && req.Format != "base64":
-		return nil, invalid("encoding_format", "the format must be float or base64")
+		return nil, invalid("encoding_format", "encoding_format must be float or base64")
 	case req.Dimensions < 0:
-		return nil, invalid("dimensions", "the number of dimensions must not be negative")
+		return nil, invalid("dimensions", "dimensions must not be negative")
 	}
 	ctx, u, err := api.admit(ctx, q, a, false)
 	if err != nil {
@@ -57,7 +58,7 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, er
 	for i, vector := range e.Vectors {
 		var embedding any = vector
 		if req.Format == "base64" {
-			raw, _ := binary.Append(nil, binary.LittleEndian, vector) // Numbers have a fixed size.
+			raw, _ := binary.Append(nil, binary.LittleEndian, vector) // Cannot fail for []float32.
 			embedding = base64.StdEncoding.EncodeToString(raw)
 		}
 		data = append(data, object{"object": "embedding", "index": i, "embedding": embedding})
@@ -83,12 +84,13 @@ func (a *admittedRequest) embed(ctx context.Context, req llm.EmbedRequest) (e ll
 	return e, err
 }
 
-// categories are those that every verdict of the OpenAI API has.
+// categories lists the categories that appear in every OpenAI moderation result.
 var categories = strings.Fields("harassment harassment/threatening hate hate/threatening illicit illicit/violent " +
 	"self-harm self-harm/instructions self-harm/intent sexual sexual/minors violence violence/graphic")
 
-// Moderations answers /v1/moderations with the verdicts that questions with these texts would get. It counts as a
-// question: the texts may leave for a remote reviewer, and nobody is to try out the rules without a limit.
+// Moderations handles POST /v1/moderations by moderating each input as if it were a question. The request
+// requires consent because the inputs can be sent to a remote reviewer, and it counts toward the question
+// quota so that users cannot probe the rules indefinitely.
 func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
 	var req struct {
 		Model string `json:"model"`
@@ -98,10 +100,10 @@ func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, e
 		return nil, err
 	}
 	if len(req.Input) == 0 || len(req.Input) > maxModerated {
-		return nil, invalid("input", "there must be from 1 to %d texts", maxModerated)
+		return nil, invalid("input", "input must contain 1 to %d strings", maxModerated)
 	}
 	a, err := api.assistant(q, req.Model)
-	if err != nil { // All have the same reviewer, and tools name a model of OpenAI or none.
+	if err != nil { // Clients often send an OpenAI model name or none. Any assistant works, because they share a reviewer.
 		if a, err = api.firstAssistant(q); err != nil {
 			return nil, err
 		}
@@ -122,7 +124,8 @@ func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, e
 	return object{"id": "modr-" + rand.Text(), "model": nameOf(a.Item), "results": results}, nil
 }
 
-// moderationResult spells a verdict. A category of the tenant's own is added to the usual ones. Rules have no scores, so these are 0 or 1.
+// moderationResult formats v as an OpenAI moderation result, adding the tenant's custom category if one
+// matched. Scores are always 0 or 1, because rules do not produce probabilities.
 func moderationResult(v moderation.Verdict) object {
 	flags, scores, types := object{}, object{}, object{}
 	set := func(category string, is bool, score int) {

@@ -15,19 +15,20 @@ import (
 	"kith/internal/llm"
 )
 
-// The limits of a chat, besides the size of its body. They are those of OpenAI.
+// Limits on a chat request, which match OpenAI's.
 const (
 	maxMessages = 2048
 	maxTools    = 128
 	maxStops    = 4
 )
 
-// maxValues bounds the values of JSON in a body. An empty one has three bytes, but takes a hundred once it is decoded, and
-// sixty on its way to the provider. The longest talk has eight for each message.
+// maxValues limits the number of JSON values in a request body, to prevent memory amplification. An empty
+// value takes 3 bytes in the request, but about 100 when decoded and 60 when forwarded to the provider.
+// The limit allows 8 values per message in the longest chat.
 const maxValues = 8 * maxMessages
 
-// A chatRequest has the fields of a request that have an effect. No other one reaches the provider: not `user`, not `metadata`,
-// not the `name` of a message.
+// A chatRequest contains the supported fields of a chat completion request. Other fields, including
+// `user`, `metadata` and a message's `name`, are never forwarded to the provider.
 type chatRequest struct {
 	llm.Request
 	Messages            []message `json:"messages"`
@@ -40,7 +41,8 @@ type chatRequest struct {
 	} `json:"stream_options"`
 	KithTools []string `json:"kith_tools"`
 
-	// These are refused, because an answer without them would be wrong.
+	// The following fields are unsupported. They are rejected, because ignoring them would produce a
+	// misleading response.
 	N         int   `json:"n"`
 	Logprobs  bool  `json:"logprobs"`
 	Audio     any   `json:"audio"`
@@ -52,7 +54,7 @@ type message struct {
 	Content content `json:"content"`
 }
 
-// content is a text, or a list of parts with texts.
+// content decodes from either a JSON string or an array of text parts.
 type content string
 
 func (c *content) UnmarshalJSON(b []byte) error {
@@ -66,7 +68,7 @@ func (c *content) UnmarshalJSON(b []byte) error {
 	var all []string
 	for _, p := range parts {
 		if p.Type != "text" && p.Type != "refusal" {
-			return invalid("messages", "assistants only read text, and no pictures, sounds or files")
+			return invalid("messages", "message content must be text; images, audio and files are not supported")
 		}
 		all = append(all, p.Text+p.Refusal)
 	}
@@ -74,7 +76,7 @@ func (c *content) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// texts is a text, or a list of texts.
+// texts decodes from either a JSON string or an array of strings.
 type texts []string
 
 func (t *texts) UnmarshalJSON(b []byte) error {
@@ -85,13 +87,13 @@ func (t *texts) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, &(*t)[0])
 }
 
-// decode reads the body of a request.
+// decode unmarshals a JSON request body, and returns a 400 error if it is invalid.
 func decode(body []byte, into any) error {
 	if !utf8.Valid(body) {
-		return invalid("", "the body must be UTF-8")
+		return invalid("", "the body must be valid UTF-8")
 	}
 	if valuesIn(body) > maxValues {
-		return invalid("", "the body must be an object of JSON with at most %d values", maxValues)
+		return invalid("", "the body must be a JSON object with at most %d values", maxValues)
 	}
 	var refused *httpapi.AIError
 	var mistyped *json.UnmarshalTypeError
@@ -99,13 +101,14 @@ func decode(body []byte, into any) error {
 	case err == nil, errors.As(err, &refused):
 		return err
 	case errors.As(err, &mistyped) && mistyped.Field != "":
-		field := strings.NewReplacer("Request.", "", "Message.", "").Replace(mistyped.Field) // These are embedded types.
-		return invalid(field, "%s has a value of the wrong type", field)
+		field := strings.NewReplacer("Request.", "", "Message.", "").Replace(mistyped.Field) // Remove the names of embedded Go structs.
+		return invalid(field, "%s has the wrong type", field)
 	}
-	return invalid("", "the body must be an object of JSON")
+	return invalid("", "the body must be a JSON object")
 }
 
-// valuesIn counts the values in the lists and objects of JSON, without decoding it. An empty list or object counts as having one.
+// valuesIn counts the array elements and object members in a JSON body without decoding it. An empty array
+// or object counts as one.
 func valuesIn(body []byte) (n int) {
 	for i, quoted := 0, false; i < len(body); i++ {
 		switch b := body[i]; {
@@ -124,7 +127,7 @@ func invalid(param, format string, args ...any) error {
 	return &httpapi.AIError{Status: http.StatusBadRequest, Param: param, Err: errAIInvalidRequest.With(fmt.Sprintf(format, args...))}
 }
 
-// parseChat reads and checks a request, and completes its Request.
+// parseChat decodes and validates a chat request, and fills in its embedded llm.Request.
 func parseChat(body []byte) (*chatRequest, error) {
 	r := &chatRequest{}
 	if err := decode(body, r); err != nil {
@@ -141,7 +144,7 @@ func parseChat(body []byte) (*chatRequest, error) {
 	}
 	for _, m := range r.Messages {
 		if m.Message.Content = string(m.Content); m.Role == "developer" {
-			m.Role = "system" // Few providers know the newer name.
+			m.Role = "system" // Few providers support the newer "developer" role.
 		}
 		r.Request.Messages = append(r.Request.Messages, m.Message)
 	}
@@ -151,35 +154,35 @@ func parseChat(body []byte) (*chatRequest, error) {
 func (r *chatRequest) check() error {
 	switch {
 	case len(r.Messages) == 0, len(r.Messages) > maxMessages:
-		return invalid("messages", "there must be from 1 to %d messages", maxMessages)
+		return invalid("messages", "messages must contain 1 to %d items", maxMessages)
 	case slices.ContainsFunc(r.Request.Messages, func(m llm.Message) bool {
 		return !slices.Contains([]string{"system", "user", "assistant", "tool"}, m.Role)
 	}):
-		return invalid("messages", "the role of a message must be system, developer, user, assistant or tool")
+		return invalid("messages", "each message's role must be system, developer, user, assistant or tool")
 	case r.MaxTokens < 0:
-		return invalid("max_tokens", "the number of tokens must not be negative")
+		return invalid("max_tokens", "max_tokens and max_completion_tokens must not be negative")
 	case len(r.Stop) > maxStops:
-		return invalid("stop", "there may be at most %d sequences to stop at", maxStops)
+		return invalid("stop", "stop can contain at most %d sequences", maxStops)
 	case r.N != 0 && r.N != 1:
-		return invalid("n", "an assistant gives one answer, so n must be 1")
+		return invalid("n", "n must be 1; multiple choices are not supported")
 	case r.Logprobs:
-		return invalid("logprobs", "there are no logprobs, because they would pass the review by")
+		return invalid("logprobs", "logprobs is not supported, because it would bypass moderation")
 	case r.Audio != nil:
-		return invalid("audio", "assistants only write text")
+		return invalid("audio", "audio output is not supported")
 	case len(r.Functions) > 0:
-		return invalid("functions", "functions is obsolete; use tools")
+		return invalid("functions", "functions is not supported; use tools instead")
 	case len(r.Tools) > maxTools, slices.ContainsFunc(r.Tools, func(t llm.Tool) bool { return t.Type != "function" || t.Function.Name == "" }):
-		return invalid("tools", "there may be at most %d tools, each a function with a name", maxTools)
+		return invalid("tools", "tools can contain at most %d items, and each must be a function with a name", maxTools)
 	case len(r.Tools) > 0 && len(r.KithTools) > 0:
-		return invalid("kith_tools", "a request cannot have both tools and kith_tools: somebody's message could tell the model to pass others on to your tools")
+		return invalid("kith_tools", "tools and kith_tools cannot be combined, because prompt injection could leak messages to your tools")
 	case slices.ContainsFunc(r.KithTools, func(name string) bool { return toolNamed(name) == nil }):
-		return invalid("kith_tools", "Kith's tools are search_messages, list_dialogs, list_events and find_people")
+		return invalid("kith_tools", "kith_tools can contain only search_messages, list_dialogs, list_events and find_people")
 	}
 	return nil
 }
 
-// callerText returns all that the caller has written for the model, for the review. An earlier turn or the description of a tool
-// can ask as much as the last message can.
+// callerText concatenates all caller-supplied text for moderation. It includes earlier messages and tool
+// definitions, because they can instruct the model just as the last message can.
 func (r *chatRequest) callerText() string {
 	var all strings.Builder
 	for _, m := range r.Request.Messages {
@@ -196,7 +199,7 @@ func (r *chatRequest) callerText() string {
 	return strings.TrimSpace(all.String())
 }
 
-// question returns the last message of the user.
+// question returns the content of the last user message.
 func (r *chatRequest) question() string {
 	for _, m := range slices.Backward(r.Request.Messages) {
 		if m.Role == "user" {
@@ -206,7 +209,7 @@ func (r *chatRequest) question() string {
 	return ""
 }
 
-// toolCallsText returns calls of tools as a text for the review.
+// toolCallsText formats tool calls as plain text for moderation.
 func toolCallsText(calls []llm.ToolCall) string {
 	var all strings.Builder
 	for _, c := range calls {
@@ -215,13 +218,14 @@ func toolCallsText(calls []llm.ToolCall) string {
 	return all.String()
 }
 
-// escapes matches escapes of JSON that follow each other, so also the two halves of a character.
+// escapes matches a run of JSON escape sequences, so that surrogate pairs are decoded together.
 var escapes = regexp.MustCompile(`(?:\\u[0-9a-fA-F]{4}|\\["\\/bfnrt])+`)
 
-// unquoted returns JSON without escapes, behind which a word could hide. It need not be valid: others read what Go does not.
+// unquoted decodes the JSON escape sequences in text, which could hide words from moderation. It also
+// accepts invalid JSON, because other parsers are more lenient than Go's.
 func unquoted(text string) string {
 	return escapes.ReplaceAllStringFunc(text, func(escaped string) (plain string) {
-		_ = json.Unmarshal([]byte(`"`+escaped+`"`), &plain) // These are all valid.
+		_ = json.Unmarshal([]byte(`"`+escaped+`"`), &plain) // The regexp matches only valid escapes.
 		return plain
 	})
 }

@@ -18,49 +18,53 @@ import (
 )
 
 const (
-	// pieceEvery is the time between two pieces, each of which is a commit. 100 ms: people see text flow. A text of
-	// pieceBytes is written sooner, and no piece has much more.
+	// Answer text is committed in chunks: every pieceEvery, which is frequent enough to look smooth, or as
+	// soon as pieceBytes are buffered. pieceBytes is also the maximum chunk size.
 	pieceEvery, pieceBytes = 100 * time.Millisecond, 4 << 10
-	// retryPause is the wait after a failure of the model, times the attempts so far. It may ask for up to longestPause.
+	// After a transient provider error, the backoff is retryPause times the attempt number, or the
+	// provider's Retry-After if that is longer. It is capped at longestPause.
 	retryPause, longestPause = 500 * time.Millisecond, 10 * time.Second
-	// maxReadings bounds how often one attempt reads what the model is shown. Each review is followed by another reading.
+	// maxReadings limits how many times one attempt builds its prompt. The prompt is rebuilt after each
+	// moderation check (see compose).
 	maxReadings = 4
 )
 
-// errOver ends an attempt at an answer that has ended in its conversation.
+// errOver aborts an attempt when the conversation has already closed the answer.
 var errOver = errors.New("the answer has ended")
 
-// errGone ends the wait for a reviewer whose text has changed or gone.
-var errGone = errors.New("what waits for a review has gone")
+// errGone stops moderation retries when the text under review is edited or deleted.
+var errGone = errors.New("the text under review was changed or deleted")
 
-// An answer is the work on one question in a conversation. One goroutine has it, and lends its text to another: see stream.
+// An answer generates the response to one question in a conversation. It is owned by one goroutine, except
+// that stream hands the text buffer to a second goroutine while the model runs.
 type answer struct {
-	*Pipeline // nil: no attempt has begun
+	*Pipeline // nil before the first attempt
 	w         *Worker
 	in        entity.Ref
 	question  uint64
 
-	begun    *pb.BeginAnswerResponse      // of the current attempt
-	asked    *pb.AssistantHistoryResponse // as it was last read
-	ofOthers bool                         // the answer may repeat what other people have written
+	begun    *pb.BeginAnswerResponse      // the current attempt
+	asked    *pb.AssistantHistoryResponse // the question and chat history, as last fetched
+	ofOthers bool                         // the answer may quote other users' messages
 
-	passed    string                // the question, with what was forwarded, as the reviewer has passed it
-	passedOwn map[string]bool       // the same for the asker's own messages; nil: they were not reviewed yet
-	picks     *pb.RecommendResponse // of this attempt: each request counts against a daily quota
+	passed    string                // the questionText that moderation last approved
+	passedOwn map[string]bool       // whether moderation approved each of the asker's quoted messages; nil until reviewed
+	picks     *pb.RecommendResponse // cached per attempt, because each request counts toward a daily quota
 
-	text    strings.Builder // of this attempt, as far as it was reviewed
-	written int             // bytes of it that the conversation has
-	offset  int             // the same in UTF-16 units
+	text    strings.Builder // approved text of the current attempt
+	written int             // bytes of text already stored in the conversation
+	offset  int             // length of the stored text in UTF-16 code units
 	wroteAt time.Time
 }
 
-// run makes attempts until the answer has ended, or the server fails. Then the conversation asks for it again.
+// run generates the answer, retrying after transient provider errors. After an internal error it returns
+// early, and the conversation requests the answer again later.
 func (a *answer) run(ctx context.Context) {
 	for a.begin(ctx) {
 		ending, err := a.attempt(ctx)
 		var failure *llm.ProviderError
 		if errors.As(err, &failure) {
-			a.w.deps.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
+			a.w.deps.Log.Warn("model request failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
 			if failure.Transient && !a.begun.Last {
 				workgroup.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
@@ -75,14 +79,14 @@ func (a *answer) run(ctx context.Context) {
 			break
 		}
 		if !errors.Is(err, errOver) && ctx.Err() == nil {
-			a.w.deps.Log.Warn("an answer is begun again later", "error", err)
+			a.w.deps.Log.Warn("answer failed, will retry", "error", err)
 			return
 		}
 	}
 	a.complete()
 }
 
-// begin reports whether there is another attempt.
+// begin starts a new attempt. It returns false if the answer is closed or the attempt cannot be started.
 func (a *answer) begin(ctx context.Context) bool {
 	if ctx.Err() != nil {
 		return false
@@ -95,7 +99,8 @@ func (a *answer) begin(ctx context.Context) bool {
 	a.text.Reset()
 	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Pipeline == nil && assistant != nil {
 		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
-		// Without the context of the answer, because a question that was admitted must be settled.
+		// Use the worker's context, because an admitted question must be completed even if its answer is
+		// canceled.
 		a.Pipeline = a.w.NewPipeline(assistant, asker, func(req proto.Message) (proto.Message, error) {
 			return call[proto.Message](a.w.workers.Context(), a.w, asker, req)
 		})
@@ -103,11 +108,11 @@ func (a *answer) begin(ctx context.Context) bool {
 	return a.Pipeline != nil
 }
 
-// attempt returns how the answer ends.
+// attempt tries once to generate the answer, and returns its ending.
 func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	ending, err := a.Admit(&pb.AdmitQuestionRequest{ConversationId: a.in.ID, Question: a.question, InGroup: a.begun.InGroup})
 	if ending == 0 && err == nil {
-		ending, err = a.reviewQuestion(ctx) // Before the wait, so that a refusal comes at once.
+		ending, err = a.reviewQuestion(ctx) // Review before waiting for a slot, so that rejections are immediate.
 	}
 	if ending != 0 || err != nil && !errors.Is(err, errGone) {
 		return refused(ending, err)
@@ -125,14 +130,15 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	if err := a.RecordDisclosure(request.Messages); err != nil {
 		return refused(a.Ending(moderation.Verdict{}, llm.Result{}, err))
 	}
-	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Before any of it leaves.
+	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Store the receipt before sending data to the model.
 		return 0, err
 	}
 	a.ofOthers = len(a.Receipt.Grants)+len(a.Receipt.Sources) > 0 || a.Receipt.Forwarded
 	return a.stream(ctx, request)
 }
 
-// refused ends an answer if a call in the asker's name was refused for good.
+// refused converts a permanent error from a call made on the asker's behalf into the ending REFUSED. Other
+// results pass through unchanged.
 func refused(ending pb.Generated_Ending, err error) (pb.Generated_Ending, error) {
 	if isRefusal(err) {
 		return pb.Generated_REFUSED, nil
@@ -145,7 +151,8 @@ func isRefusal(err error) bool {
 	return errors.As(err, &e) && (e.Code == entity.NotFound || e.Code == entity.Denied || e.Code == entity.Unauthorized || e.Code == entity.Unsupported)
 }
 
-// compose reads what the model is shown. A review can take minutes, so it returns only a reading that has needed none.
+// compose builds the prompt and moderates the asker's text in it. Moderation can take minutes, during
+// which messages can change, so compose rebuilds the prompt until it needs no further review.
 func (a *answer) compose(ctx context.Context) (_ *prompt, ending pb.Generated_Ending, err error) {
 	for range maxReadings {
 		var p *prompt
@@ -177,19 +184,20 @@ func (a *answer) readHistory() (err error) {
 	return err
 }
 
-// questionText returns the question with the texts that were forwarded for it.
+// questionText joins the question with any messages that the asker forwarded as context.
 func questionText(history *pb.AssistantHistoryResponse) string {
 	return strings.Join(append(slices.Clone(history.Forwarded), history.Question), "\n")
 }
 
-// reviewQuestion returns the ending of a question that must not go to the model, or 0.
+// reviewQuestion fetches and moderates the question. It returns a nonzero ending if the question is
+// rejected.
 func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error) {
 	if err := a.readHistory(); err != nil {
 		return 0, err
 	}
 	text := questionText(a.asked)
 	if names := a.Receipt.Reviewers; len(names) > 0 && a.begun.Attempt == 1 && !a.forbids(text) {
-		// They get the question also if the model never does.
+		// Record the reviewers now, because they receive the question even if the model never does.
 		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
 			return 0, err
 		}
@@ -206,8 +214,9 @@ func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error
 	return ending, err
 }
 
-// reviewOwn has the asker's own messages reviewed, together, or they could write elsewhere what would not pass as a question,
-// and point at it. Those of others do not go to remote reviewers: they have agreed to a model at most.
+// reviewOwn moderates the asker's own quoted messages as one text. Otherwise, a user could bypass
+// moderation by writing a question in another chat and referring to it. Other users' messages are not sent
+// to remote reviewers, because their consent covers only the model.
 func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Ending, error) {
 	verdict, err := a.Reviewer.WithPrecondition(func() error {
 		now, err := a.readAll()
@@ -226,12 +235,13 @@ func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Endi
 	return 0, nil
 }
 
-// stream asks the model. Another goroutine writes what the reviewer releases, so that it is shown also while the model pauses.
+// stream calls the model and moderates its output. A separate goroutine stores the approved text, so that
+// it is flushed even while the model is stalled.
 func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Generated_Ending, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	pieces, carried := make(chan string), make(chan error, 1)
-	go func() { // It ends with the pieces.
+	go func() { // Exits when pieces is closed.
 		err := a.w.workers.Try(func() error { return a.flushPeriodically(ctx, pieces) })
 		cancel(err)
 		carried <- err
@@ -257,7 +267,8 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 	return a.Ending(verdict, result, err)
 }
 
-// flushPeriodically writes pieces at the pace of pieceEvery. The last ones are left for the ending.
+// flushPeriodically buffers text from pieces and stores it every pieceEvery. Text that is still buffered
+// when the channel closes is stored later, together with the ending.
 func (a *answer) flushPeriodically(ctx context.Context, pieces <-chan string) error {
 	due := time.NewTimer(pieceEvery)
 	defer due.Stop()
@@ -281,16 +292,16 @@ func (a *answer) flushPeriodically(ctx context.Context, pieces <-chan string) er
 	}
 }
 
-// write gives the conversation the text that it lacks, and then the ending, if there is one.
+// write stores the unwritten text in the conversation. If ending is set, it also closes the answer.
 func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
-	if ending > pb.Generated_FAILED { // It keeps no text.
+	if ending > pb.Generated_FAILED { // These endings discard the text.
 		a.text.Reset()
 		a.written = 0
 	}
 	for last := false; !last; {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
-			req.Ending, ctx = ending, a.w.workers.Context() // AnswerEnded may come before the reply.
+			req.Ending, ctx = ending, a.w.workers.Context() // The AnswerEnded event could cancel ctx before the reply arrives.
 		}
 		if err := a.tell(ctx, req); err != nil {
 			return err
@@ -309,12 +320,12 @@ func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
 	return err
 }
 
-// complete completes the record of a question that has ended.
+// complete stores the outcome of a finished answer in the asker's usage record.
 func (a *answer) complete() {
 	if a.Pipeline == nil || a.w.workers.Context().Err() != nil {
 		return
 	}
-	if a.Outcome.Ending == 0 { // The conversation has ended it, unless a call has failed. Then it asks for it again.
+	if a.Outcome.Ending == 0 { // Fetch the ending from the conversation. If the answer is still open, it will be retried.
 		said, _ := call[*pb.AnswerEndingResponse](a.w.workers.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
 		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
 			return

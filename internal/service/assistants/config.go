@@ -15,39 +15,46 @@ import (
 	"kith/internal/llm"
 )
 
-// Config describes one assistant.
+// Config configures one assistant.
 type Config struct {
-	// URL is the base of a server that speaks the OpenAI API. It usually ends in /v1.
+	// URL is the base URL of an OpenAI-compatible API. It usually ends in /v1.
 	URL string `toml:"url"`
-	// Model is that server's name for the model.
+	// Model is the provider's name for the chat model. Required.
 	Model string `toml:"model"`
-	// EmbeddingModel is its name for the model that answers /v1/embeddings of the AI API. Default: there is none.
+	// EmbeddingModel is the provider's name for the model that serves /v1/embeddings. Default: none, which
+	// disables embeddings.
 	EmbeddingModel string `toml:"embedding_model"`
-	// KeyFile has the key for that server, and only its owner can read it (mode 0600). Default: no key is sent.
+	// KeyFile is the path of a file that contains the provider's API key. The file must be readable only
+	// by its owner (mode 0600). Default: no key is sent.
 	KeyFile string `toml:"key_file"`
-	// Name is what people call the assistant, and About what its card says. Default: the name of its section, and nothing.
+	// Name is the assistant's display name, and About is the optional description on its profile. Name
+	// defaults to the name of the configuration section.
 	Name  string `toml:"name"`
 	About string `toml:"about"`
-	// Instructions come before each question.
+	// Instructions is the system prompt sent with every question.
 	Instructions string `toml:"instructions"`
-	// Provider says who runs the model, and Privacy links to their privacy policy. People see both before they ask. Default:
-	// the domain of the URL, and no link.
+	// Provider is the name of the organization that runs the model, and Privacy is the optional URL of its
+	// privacy policy. Users see both before asking a question. Provider defaults to the domain in URL.
 	Provider string `toml:"provider"`
 	Privacy  string `toml:"privacy"`
-	// Relayed says that a URL on this machine leads on to a model elsewhere. Default: false, so people are told that the
-	// model runs on this server. A reviewer may still be elsewhere; receipts name it.
+	// Relayed indicates that a local URL is a proxy for a remote model. Otherwise, users are told that a
+	// model with a local URL runs on this server. Remote moderation services are listed separately, in
+	// receipts. Default: false.
 	Relayed bool `toml:"relayed"`
-	// Withhold lists what people cannot let it read: conversation, messages, tags, area, recommendations. Default: nothing.
+	// Withhold lists the scopes that users cannot grant to this assistant: conversation, messages, tags,
+	// area or recommendations. Default: none.
 	Withhold []string `toml:"withhold"`
-	// Tenants are those that have it. Default: all.
+	// Tenants lists the tenants that can use the assistant. Default: all tenants.
 	Tenants []string `toml:"tenants"`
-	// MaxStreams bounds the answers that it writes at once; others wait. One person gets a quarter of them, and half are kept for
-	// people who have none. Default 100.
+	// MaxStreams limits the number of answers generated concurrently; additional requests are queued. One
+	// user can occupy at most a quarter of the streams, and half are reserved for users with no other
+	// answer in progress. Default: 100.
 	MaxStreams int `toml:"max_streams"`
-	// MaxTokens limits an answer, including the model's reasoning. Default: only the limit of 128 KB applies.
+	// MaxTokens limits the tokens per answer, including the model's reasoning. Default: no token limit,
+	// although answers never exceed 128 KiB.
 	MaxTokens int `toml:"max_tokens"`
-	// ContextBytes bounds the messages that it is shown for one question. Default 32 KiB, about 10,000 tokens.
-	// It is never shown more than 500.
+	// ContextBytes limits the total size of the messages sent to the model as context for one question. A
+	// prompt never includes more than 500 messages. Default: 32 KiB, or about 10,000 tokens.
 	ContextBytes int64 `toml:"context_bytes"`
 	// FirstTokenTimeout limits the wait for the start of an answer, which includes loading the model. Streamed reasoning
 	// restarts it. Default: 5m; at most 30m.
@@ -65,7 +72,8 @@ const (
 
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 
-// Validate reports everything that is wrong with the assistant of a name, one line each. Each line begins with a setting.
+// Validate checks the configuration of the named assistant. It returns an error with one line per problem,
+// each starting with the name of the setting.
 func (c Config) Validate(name string) error {
 	errs := []error{c.endpoint().Validate()}
 	check := func(ok bool, format string, args ...any) {
@@ -73,35 +81,35 @@ func (c Config) Validate(name string) error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	check(validName.MatchString(name), "name: that of the section must have 1 to 32 lower-case letters, digits and hyphens")
+	check(validName.MatchString(name), "name: the section name must be 1 to 32 lowercase letters, digits or hyphens")
 	check(c.Model != "", "model is missing")
-	check(max(len(c.Name), len(c.Provider)) <= maxNameBytes, "name and provider have at most %d bytes each", maxNameBytes)
-	check(len(c.About) <= maxAboutBytes, "about has at most %d bytes", maxAboutBytes)
-	check(len(c.Instructions) <= maxInstructionBytes, "instructions have at most %d bytes", maxInstructionBytes)
-	check(c.Privacy == "" || strings.HasPrefix(c.Privacy, "https://"), "privacy must be a link that begins with https://")
+	check(max(len(c.Name), len(c.Provider)) <= maxNameBytes, "name and provider must be at most %d bytes each", maxNameBytes)
+	check(len(c.About) <= maxAboutBytes, "about must be at most %d bytes", maxAboutBytes)
+	check(len(c.Instructions) <= maxInstructionBytes, "instructions must be at most %d bytes", maxInstructionBytes)
+	check(c.Privacy == "" || strings.HasPrefix(c.Privacy, "https://"), "privacy must be a URL that starts with https://")
 	check(c.MaxStreams >= 0 && c.MaxStreams <= maxStreams, "max_streams must be from 1 to %d", maxStreams)
 	check(c.MaxTokens >= 0, "max_tokens must not be negative")
 	check(c.ContextBytes >= 0 && c.ContextBytes <= maxContext, "context_bytes must be at most %d KiB", maxContext>>10)
 	check(c.FirstTokenTimeout >= 0 && c.FirstTokenTimeout <= llm.MaxDuration, "first_token_timeout must be from 0 to %v", llm.MaxDuration)
 	check(c.Silence >= 0 && c.Silence <= llm.MaxDuration, "silence must be from 0 to %v", llm.MaxDuration)
 	for _, scope := range c.Withhold {
-		check(pb.Grant_Scope_value[strings.ToUpper(scope)] != 0, "withhold has %q; it may have conversation, messages, tags, area and recommendations", scope)
+		check(pb.Grant_Scope_value[strings.ToUpper(scope)] != 0, "withhold contains %q; valid values are conversation, messages, tags, area and recommendations", scope)
 	}
 	return errors.Join(errs...)
 }
 
-// Serves reports whether a tenant has the assistant.
+// Serves reports whether the assistant is available to the named tenant.
 func (c Config) Serves(tenant string) bool {
 	return len(c.Tenants) == 0 || slices.Contains(c.Tenants, tenant)
 }
 
-// Connections returns how many it may have open.
+// Connections returns the maximum number of concurrent requests to the model.
 func (c Config) Connections() int { return cmp.Or(c.MaxStreams, defaultStreams) }
 
-// Context returns how many bytes of messages it is shown for one question.
+// Context returns ContextBytes, or its default if unset.
 func (c Config) Context() int { return int(cmp.Or(c.ContextBytes, defaultContext)) }
 
-// Item returns what people are told about the assistant of a name.
+// Item returns the user-visible description of the named assistant.
 func (c Config) Item(name string) *pb.AssistantItem {
 	who, local := processors.Party{Address: c.URL, Label: processors.Label{Name: c.Provider, Elsewhere: c.Relayed}}.DisplayName()
 	item := &pb.AssistantItem{

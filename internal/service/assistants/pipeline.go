@@ -15,47 +15,47 @@ import (
 	"kith/internal/llm/moderation"
 )
 
-// The server's instructions about the person who asks.
+// Additions to the system prompt for minors and for users who may be at risk.
 const (
 	rulesForMinors = "The person is a minor. Keep everything suitable for them, and never ask where they are or how to reach them."
 	rulesOfCare    = "Some words of the question could be about self-harm. If they are not, just answer. If the person may be in danger, " +
 		"be kind, describe no methods, and encourage them to talk to somebody they trust or to a helpline."
 )
 
-// ErrWithdrawn says that a grant of a question, or the consent, was taken back.
-var ErrWithdrawn = errors.New("a grant or the consent was taken back")
+// ErrWithdrawn is returned when the user withdraws consent, or a grant that the question uses.
+var ErrWithdrawn = errors.New("consent or a grant was withdrawn")
 
-// A Caller calls a method in the name of the person who asks.
+// A Caller calls an API method on behalf of the user who asked the question.
 type Caller func(req proto.Message) (proto.Message, error)
 
-// Call calls a method, and returns its reply.
+// Call sends req through the given Caller and returns the typed response.
 func Call[Resp proto.Message](as Caller, req proto.Message) (Resp, error) {
 	reply, err := as(req)
-	resp, _ := reply.(Resp) // With an error there is none.
+	resp, _ := reply.(Resp) // reply is nil on error.
 	return resp, err
 }
 
-// Pipeline processes one question, from a conversation or the AI API. The steps are Admit, Review,
-// Acquire, Read and Cite, RecordDisclosure, Chat and Complete. Data must be sent right after it is
-// read: during a wait it could be deleted or become forbidden. Only CheckConsent is safe for
-// concurrent use.
+// Pipeline processes one question, from a conversation or the AI API. Call its methods in this order:
+// Admit, Review, Acquire, Read and Cite, RecordDisclosure, Chat, Complete. Send data to the model
+// immediately after reading it, because it could be deleted or become inaccessible during a delay. Only
+// CheckConsent is safe for concurrent use.
 type Pipeline struct {
 	Assistant *Assistant
 	Reviewer  *moderation.Reviewer
 	As        Caller
 
-	Strict  bool        // they are a minor
-	Grants  []*pb.Grant // as they were when it was admitted
-	Care    bool        // the question has signs of self-harm
+	Strict  bool        // the asker is a minor
+	Grants  []*pb.Grant // the asker's grants at the time of Admit
+	Care    bool        // the question shows signs of self-harm
 	Receipt *pb.AnswerReceipt
 	Outcome pb.AssistantUse
 
 	w     *Worker
 	asker entity.Caller
-	use   uint64 // 0: it was not admitted
+	use   uint64 // ID of the usage record, or 0 if not admitted
 }
 
-// NewPipeline returns the pipeline of a question that has not been admitted yet.
+// NewPipeline returns a pipeline for one question. Call Admit on it first.
 func (w *Worker) NewPipeline(a *Assistant, asker entity.Caller, as Caller) *Pipeline {
 	c := &Pipeline{Assistant: a, Reviewer: w.Reviewer(w.tenants[asker.Tenant]), As: as, w: w, asker: asker}
 	c.clearReceipt()
@@ -67,7 +67,8 @@ func (pl *Pipeline) clearReceipt() {
 	pl.Receipt = &pb.AnswerReceipt{Provider: item.Provider, Model: item.Model, Local: item.Local, Reviewers: pl.w.deps.Reviewers(pl.asker.Tenant)}
 }
 
-// Admit counts the question and begins its record, or returns why it is refused. One that was admitted must be settled.
+// Admit charges the question to the user's quota and creates its usage record. It returns a nonzero ending
+// if the question is rejected. If the question is admitted, the caller must eventually call Complete.
 func (pl *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_Ending, _ error) {
 	req.Assistant, req.ServerStartedAt = pl.Assistant.Item.UserId, pl.w.startedAt
 	admitted, err := Call[*pb.AdmitQuestionResponse](pl.As, req)
@@ -78,8 +79,9 @@ func (pl *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_En
 	return admitted.Refusal, nil
 }
 
-// Review returns the ending of a question whose text must not go to the model, or 0. Somebody who only speaks of self-harm gets
-// their answer, and is offered help. still is as in review.Reviewer.WithPrecondition.
+// Review moderates a question, and returns a nonzero ending if it must not be sent to the model. A
+// question that only mentions self-harm is allowed, but sets Care. For still, see
+// moderation.Reviewer.WithPrecondition.
 func (pl *Pipeline) Review(ctx context.Context, text string, still func() error) (pb.Generated_Ending, error) {
 	verdict, err := pl.Reviewer.WithPrecondition(still).Question(ctx, text, pl.Strict)
 	if pl.Care = pl.Care || verdict.SelfHarm; !verdict.Blocked && err == nil {
@@ -88,12 +90,13 @@ func (pl *Pipeline) Review(ctx context.Context, text string, still func() error)
 	return pl.Ending(verdict, llm.Result{}, err)
 }
 
-// Acquire waits until the model has room. Call leave when the request to it has ended.
+// Acquire waits for a free stream slot on the model. Call leave to release the slot.
 func (pl *Pipeline) Acquire(ctx context.Context) (leave func(), err error) {
 	return pl.Assistant.Acquire(ctx, pl.asker.Ref())
 }
 
-// Rules returns what the model must know about the person.
+// Rules returns the extra system instructions that apply if the asker is a minor or may be at risk of
+// self-harm.
 func (pl *Pipeline) Rules() (rules []string) {
 	if pl.Strict {
 		rules = append(rules, rulesForMinors)
@@ -105,14 +108,14 @@ func (pl *Pipeline) Rules() (rules []string) {
 	return rules
 }
 
-// RecordDataKind notes a kind of data that leaves the server.
+// RecordDataKind records in the receipt that a category of data is sent to the model.
 func (pl *Pipeline) RecordDataKind(field pb.AnswerReceipt_Field) {
 	if i, had := slices.BinarySearch(pl.Receipt.Fields, field); !had {
 		pl.Receipt.Fields = slices.Insert(pl.Receipt.Fields, i, field)
 	}
 }
 
-// CheckConsent returns ErrWithdrawn once the consent or a grant of the question was taken back.
+// CheckConsent returns ErrWithdrawn if the user has withdrawn consent, or a grant that the question uses.
 func (pl *Pipeline) CheckConsent() error {
 	still, err := Call[*pb.IsQuestionOpenResponse](pl.As, &pb.IsQuestionOpenRequest{Use: pl.use})
 	if err == nil && !still.Yes {
@@ -121,7 +124,8 @@ func (pl *Pipeline) CheckConsent() error {
 	return err
 }
 
-// RecordDisclosure notes in the record what the model is about to be shown, unless that may not be any more.
+// RecordDisclosure rechecks consent, then records the prompt's digest and data categories in Outcome. If
+// it fails, the prompt must not be sent.
 func (pl *Pipeline) RecordDisclosure(messages []llm.Message) error {
 	if err := pl.CheckConsent(); err != nil {
 		return err
@@ -134,12 +138,12 @@ func (pl *Pipeline) RecordDisclosure(messages []llm.Message) error {
 	for _, m := range messages {
 		parts = append(parts, m.Role, m.Content)
 	}
-	pl.Outcome.Digest, _ = hex.DecodeString(pl.w.deps.Secret.HashedName(pl.asker.Tenant, "prompt", parts...)[1:]) // It is hexadecimal after its first character.
+	pl.Outcome.Digest, _ = hex.DecodeString(pl.w.deps.Secret.HashedName(pl.asker.Tenant, "prompt", parts...)[1:]) // A hashed name is hex after its first character.
 	pl.Outcome.Fields, pl.Outcome.Sources = slices.Clone(pl.Receipt.Fields), uint32(len(pl.Receipt.Sources))
 	return nil
 }
 
-// Chat asks the model, and counts its tokens.
+// Chat calls the model and adds the token usage to Outcome.
 func (pl *Pipeline) Chat(ctx context.Context, req llm.Request, write func(string) error) (llm.Result, error) {
 	result, err := pl.Assistant.Client.Chat(ctx, req, write)
 	pl.Outcome.PromptTokens += uint32(result.PromptTokens)
@@ -147,7 +151,8 @@ func (pl *Pipeline) Chat(ctx context.Context, req llm.Request, write func(string
 	return result, err
 }
 
-// Ending returns how an answer ends, or the error if that is none of a limit, of the reviewer or of a permission.
+// Ending derives an answer's ending from its moderation verdict, result and error. Exceeded limits,
+// moderation outages and withdrawn consent become endings; any other error is returned unchanged.
 func (pl *Pipeline) Ending(verdict moderation.Verdict, result llm.Result, err error) (pb.Generated_Ending, error) {
 	if verdict.Blocked {
 		pl.Outcome.Verdict = verdict.Category
@@ -173,13 +178,14 @@ func (pl *Pipeline) Ending(verdict moderation.Verdict, result llm.Result, err er
 	return 0, err
 }
 
-// Complete counts a question whose Outcome has its ending, and completes its record. texts may be nil.
+// Complete updates the metrics and stores Outcome in the usage record. Set Outcome.Ending first. texts may
+// be nil.
 func (pl *Pipeline) Complete(texts *pb.UseTexts) {
 	pl.w.metrics.count(pl.Assistant, &pl.Outcome)
 	if pl.use == 0 {
 		return
 	}
 	if _, err := pl.As(&pb.RecordOutcomeRequest{Use: pl.use, Outcome: &pl.Outcome, Texts: texts}); err != nil && !isRefusal(err) {
-		pl.w.deps.Log.Warn("the record of a question stays without its end", "error", err)
+		pl.w.deps.Log.Warn("failed to record the outcome of an assistant question", "error", err)
 	}
 }

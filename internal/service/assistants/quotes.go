@@ -10,21 +10,22 @@ import (
 	"kith/actors/pb"
 )
 
-// A Quote is a message as a line of what a model is shown. Its fields are all that a model learns of one.
+// A Quote is the JSON form of a message in a prompt. The model receives no other information about the
+// message.
 type Quote struct {
 	Source    int          `json:"source,omitempty"`
-	Dialog    int          `json:"dialog,omitempty"` // only for the tools of the AI API
+	Dialog    int          `json:"dialog,omitempty"` // set only by the AI API's tools
 	Chat      string       `json:"chat,omitempty"`
 	From      string       `json:"from,omitempty"`
 	Asker     bool         `json:"is_the_asker,omitempty"`
 	At        string       `json:"at,omitempty"`
 	Text      string       `json:"text,omitempty"`
 	IsComment bool         `json:"is_comment,omitempty"`
-	CommentOn int          `json:"comment_on,omitempty"` // the source of its post, if the model has that
+	CommentOn int          `json:"comment_on,omitempty"` // source number of the parent post, if it is in the prompt
 	Dates     []occurrence `json:"event_dates,omitempty"`
 	Zone      string       `json:"zone,omitempty"`
 
-	Where *pb.AnswerSource `json:"-"` // nil: the line quotes nothing
+	Where *pb.AnswerSource `json:"-"` // nil if the line does not quote a message
 }
 
 // occurrence is one date of a meetup, in the meetup's time zone.
@@ -34,7 +35,7 @@ type occurrence struct {
 	CalledOff bool   `json:"cancelled,omitempty"`
 }
 
-// QuoteOf returns the line for a passage that was read in a conversation with a name.
+// QuoteOf converts a passage to a Quote, given the ID and name of its conversation.
 func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: FormatTime(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
 	if q.IsComment = p.Thread != 0; q.IsComment {
@@ -47,14 +48,14 @@ func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
 	return q
 }
 
-// FormatTime spells a time in Unix milliseconds for a model.
+// FormatTime formats a Unix time in milliseconds for a prompt, as in "Mon 2006-01-02 15:04 UTC".
 func FormatTime(millis int64) string { return formatTimeIn(millis, time.UTC) }
 
 func formatTimeIn(millis int64, zone *time.Location) string {
 	return time.UnixMilli(millis).In(zone).Format("Mon 2006-01-02 15:04 MST")
 }
 
-// ReadsOf returns the requests for the messages of a grant, one for each conversation.
+// ReadsOf returns the requests that read the messages covered by g, one per conversation.
 func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 	if g.Scope == pb.Grant_CONVERSATION {
 		return []*pb.ReadPassagesRequest{{ConversationId: g.ConversationId, Since: g.Since, Before: g.Before}}
@@ -69,14 +70,17 @@ func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 	return reads
 }
 
-// GrantValid reports whether a grant of the question has not run out since. One for a single question is used up by it.
+// GrantValid reports whether g is still unexpired. A single-use grant remains valid for the question that
+// consumed it.
 func (pl *Pipeline) GrantValid(g *pb.Grant) bool {
 	return g.Once || pl.w.node.Now().UnixMilli() < g.Until
 }
 
-// Read returns messages as the model may see them now. No text or name of others gets to it in another way but the history. The
-// request must have its Bytes and Most. Posts are followed by their comments: each of the two gets half of the room, and
-// what the other does not need.
+// Read returns the requested messages that the model is currently allowed to see. Apart from the chat
+// history, it is the model's only source of other users' messages and names.
+//
+// req.Bytes and req.Max must be set. Comments are returned after posts. Posts and comments each get half
+// of the limits, plus any share that the other leaves unused.
 func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
 	for _, g := range pl.Grants {
 		if pl.GrantValid(g) {
@@ -90,7 +94,8 @@ func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse,
 	if err != nil {
 		return nil, err
 	}
-	// To refuse the question instead would let one message silence the assistant for a chat.
+	// Omit forbidden messages rather than rejecting the question. Otherwise, one message could disable the
+	// assistant for a whole chat.
 	leaveOut(read, func(p *pb.Passage) bool { return pl.forbids(p.Text) })
 	read.Name = pl.unlessForbidden(read.Name)
 	for _, p := range read.Passages {
@@ -99,10 +104,10 @@ func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse,
 	return read, nil
 }
 
-// forbids reports whether the rules would block a text as a question.
+// forbids reports whether the tenant's local moderation rules block text.
 func (pl *Pipeline) forbids(text string) bool { return pl.Reviewer.Forbids(text, pl.Strict) }
 
-// unlessForbidden returns a name, or nothing if the rules forbid it.
+// unlessForbidden returns name, or "" if the moderation rules block it.
 func (pl *Pipeline) unlessForbidden(name string) string {
 	if pl.forbids(name) {
 		return ""
@@ -139,19 +144,20 @@ func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 	read.Passages, read.LeftOut = kept, read.LeftOut+uint32(len(read.Passages)-len(kept))
 }
 
-// SourceNumber gives a quote the number that it has in the receipt, or that Cite would give it.
+// SourceNumber sets q.Source to the message's number in the receipt, or to the next unused number if it
+// has not been cited yet. It also sets q.CommentOn.
 func (pl *Pipeline) SourceNumber(q *Quote) {
 	if q.Where != nil {
 		q.Source, q.CommentOn = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1), pl.sourceOf(q.Where.ParentId, q.Where.Post)
 	}
 }
 
-// sourceOf returns the number of a message in the receipt, or 0.
+// sourceOf returns a message's 1-based number in the receipt, or 0 if it has not been cited.
 func (pl *Pipeline) sourceOf(in, seq uint64) int {
 	return 1 + slices.IndexFunc(pl.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
 }
 
-// Cite notes in the receipt that the model is shown a quote, which has just got its number.
+// Cite records in the receipt that q is sent to the model. Call SourceNumber on q immediately before.
 func (pl *Pipeline) Cite(q Quote) {
 	if q.Source > len(pl.Receipt.Sources) {
 		pl.Receipt.Sources = append(pl.Receipt.Sources, q.Where)

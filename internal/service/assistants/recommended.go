@@ -6,7 +6,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A recommendedTribe is the public card of a tribe as a line of the data.
+// A recommendedTribe is a tribe's public profile as it appears in a prompt.
 type recommendedTribe struct {
 	Name    string   `json:"recommended_tribe"`
 	About   string   `json:"about,omitempty"`
@@ -15,15 +15,17 @@ type recommendedTribe struct {
 	Why     string   `json:"why"`
 }
 
-// reasons name neither the interest nor the tribe of the asker that has led to a recommendation: the grant is not for those.
+// reasons explains each kind of recommendation to the model. The texts do not name the matching interest
+// or tribe, because the grant does not cover that data.
 var reasons = map[pb.Recommendation_Reason]string{
 	pb.Recommendation_SHARED_TAG: "it is like a tribe of the asker",
 	pb.Recommendation_INTEREST:   "it matches an interest of the asker",
 	pb.Recommendation_NEAR_TRIBE: "it is near a tribe of the asker",
 }
 
-// recommend adds the tribes that are recommended to the asker, and notes the posts and meetups. People have written these, so
-// they are read like all other messages. Discovery refuses unless the asker has chosen recommendations.
+// recommend adds the asker's recommended tribes to the prompt. Recommended posts and meetups are only
+// collected here, and are read later with the same checks as other messages. It fails unless the asker has
+// opted in to recommendations.
 func (p *prompt) recommend() (err error) {
 	if p.picks == nil {
 		p.picks, err = Call[*pb.RecommendResponse](p.As, &pb.RecommendRequest{})
@@ -46,7 +48,7 @@ func (p *prompt) recommend() (err error) {
 	return err
 }
 
-// A recommendedSource is a post or a meetup as a line of the data.
+// A recommendedSource is a prompt line that marks a quoted post or meetup as recommended.
 type recommendedSource struct {
 	Source int    `json:"recommended_source"`
 	Starts string `json:"event_starts,omitempty"`
@@ -55,7 +57,7 @@ type recommendedSource struct {
 	where *pb.AnswerSource
 }
 
-// readsOfRecommended returns the requests for the posts that recommend has noted.
+// readsOfRecommended returns the requests that read the posts collected by recommend.
 func (p *prompt) readsOfRecommended() []*pb.ReadPassagesRequest {
 	posts := &pb.Grant{}
 	for _, r := range p.recommended {
@@ -64,7 +66,8 @@ func (p *prompt) readsOfRecommended() []*pb.ReadPassagesRequest {
 	return ReadsOf(posts)
 }
 
-// nameRecommended says which of the sources are recommendations. Of those that were left out it says nothing.
+// nameRecommended marks the recommended posts among the prompt's sources. Posts that were filtered out are
+// not mentioned.
 func (p *prompt) nameRecommended() {
 	for _, r := range p.recommended {
 		if r.Source = p.sourceOf(r.where.ConversationId, r.where.Seq); r.Source > 0 {

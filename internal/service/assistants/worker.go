@@ -31,52 +31,54 @@ import (
 	"kith/internal/workgroup"
 )
 
-// ConsumerName is the name under which a Worker follows the journal.
+// ConsumerName identifies the Worker as a journal consumer.
 const ConsumerName = "assistants"
 
-// maxAnswers bounds the answers that are written or wait for their model. 20,000: some 200 MB. Others are asked for again.
+// maxAnswers limits the running and queued answers, which caps their memory at about 200 MB. Answers
+// beyond the limit are requested again later by their conversations.
 const maxAnswers = 20_000
 
-// Deps has what a Worker needs.
+// Deps contains a Worker's configuration and dependencies.
 type Deps struct {
 	Registry   *entity.Registry
 	Secret     entity.Secret
 	Assistants map[string]Config            // by name; validated
 	Tenants    map[string]moderation.Config // by name; validated
-	// Reviewers returns the names of those elsewhere to whom a tenant's reviewer sends texts.
+	// Reviewers returns the display names of a tenant's external moderation services, for receipts.
 	Reviewers func(entity.Tenant) []string
 	Log       *slog.Logger
 	Metrics   prometheus.Registerer
 }
 
-// A Node executes calls. host.Host is one.
+// A Node executes entity calls. It is implemented by host.Host.
 type Node interface {
 	invoke.Node
 	Now() time.Time
 }
 
-// An Assistant is a model with its settings.
+// An Assistant combines a model client with its configuration and concurrency limits.
 type Assistant struct {
 	Config
 	Item   *pb.AssistantItem
 	Client *llm.Client
 
-	streams chan struct{} // has a value for each request in progress
-	further chan struct{} // the same for those that are not the first of their person, also while they wait
+	streams chan struct{} // semaphore for all running requests
+	further chan struct{} // semaphore for requests beyond each user's first
 
 	mu     sync.Mutex                // guards shares
-	shares map[entity.Ref]*userSlots // of those who have a request
+	shares map[entity.Ref]*userSlots // only users with running or queued requests
 }
 
 // userSlots limits how many of a model's streams one user can occupy.
 type userSlots struct {
-	streams  chan struct{} // has a value for each of their requests that is in progress, or waits for the model
-	first    chan struct{} // has a value for the one of them that needs none of the further streams
-	requests int           // also those that wait for the share
+	streams  chan struct{} // semaphore for the user's share of the streams
+	first    chan struct{} // held by the one request that bypasses Assistant.further
+	requests int           // reference count of running and queued requests
 }
 
-// One person can hold a quarter of the streams, because an answer can take half an hour. Half of the streams are only for
-// people who have none, so that a few accounts cannot hold all.
+// One user can occupy at most 1/shareOf of the streams, because an answer can take 30 minutes. Requests
+// beyond each user's first share 1/furtherOf of the streams, so that a few accounts cannot occupy them
+// all.
 const shareOf, furtherOf = 4, 2
 
 func newAssistant(name string, c Config, client *llm.Client) *Assistant {
@@ -86,7 +88,8 @@ func newAssistant(name string, c Config, client *llm.Client) *Assistant {
 	}
 }
 
-// Acquire waits until the model has room for one more request of a person. Call leave when that has ended.
+// Acquire waits for a stream slot for asker, and fails if ctx is done first. Call leave to release the
+// slot.
 func (a *Assistant) Acquire(ctx context.Context, asker entity.Ref) (leave func(), err error) {
 	own := a.count(asker, 1)
 	var held []chan struct{}
@@ -107,7 +110,8 @@ func (a *Assistant) Acquire(ctx context.Context, asker entity.Ref) (leave func()
 	return leave, nil
 }
 
-// acquireSlot waits for a place in rather, or else in other, which may be nil. It returns where it has got one, or nil.
+// acquireSlot acquires one of two semaphores, preferring the first. The second may be nil. It returns the
+// acquired semaphore, or nil if ctx is done.
 func acquireSlot(ctx context.Context, rather, other chan struct{}) chan struct{} {
 	select {
 	case rather <- struct{}{}:
@@ -124,7 +128,8 @@ func acquireSlot(ctx context.Context, rather, other chan struct{}) chan struct{}
 	}
 }
 
-// count adds to the requests of a person, and returns their share.
+// count adjusts a user's request count and returns the user's slots. It deletes the entry when the count
+// reaches zero.
 func (a *Assistant) count(asker entity.Ref, requests int) *userSlots {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -139,24 +144,26 @@ func (a *Assistant) count(asker entity.Ref, requests int) *userSlots {
 	return s
 }
 
-// A Worker writes the answers of all tenants. It implements host.Consumer. Events wait until Serve is called.
+// A Worker generates assistant answers for all tenants. It implements host.Consumer, and defers events
+// until Serve is called.
 type Worker struct {
 	deps       Deps
 	assistants map[string]*Assistant           // by name
-	reviewers  map[string]*moderation.Reviewer // by the name of the tenant
+	reviewers  map[string]*moderation.Reviewer // by tenant name
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
 	workers *workgroup.Group
 	node    Node                     // set by Serve
-	tenants map[entity.Tenant]string // their names; set by Serve
+	tenants map[entity.Tenant]string // tenant names; set by Serve
 
 	mu      sync.Mutex                                   // guards the fields below
 	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
 	count   int
 }
 
-// New reads the keys of the models.
+// New creates a Worker, with a client for each assistant and a reviewer for each tenant. It fails if an
+// API key file cannot be read.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
 		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*moderation.Reviewer{}, workers: workgroup.New(deps.Log),
@@ -178,7 +185,7 @@ func New(deps Deps) (w *Worker, err error) {
 	return w, err
 }
 
-// Serve begins to answer. Call it once.
+// Serve starts processing events and returns immediately. Call it once.
 func (w *Worker) Serve(node Node) {
 	w.node, w.tenants = node, map[entity.Tenant]string{}
 	for name := range w.deps.Tenants {
@@ -189,7 +196,8 @@ func (w *Worker) Serve(node Node) {
 	w.workers.MarkReady()
 }
 
-// Stop ends all work. The answers stay open, and are begun again after the next start.
+// Stop cancels all answers and waits for their goroutines. Unfinished answers remain open, and are
+// regenerated after the server restarts.
 func (w *Worker) Stop() {
 	w.workers.Stop(context.Background(), 0)
 	for _, a := range w.assistants {
@@ -200,7 +208,7 @@ func (w *Worker) Stop() {
 	}
 }
 
-// Yield ends the answers in progress, because another node leads now and begins them again.
+// Yield cancels the running answers when this node loses leadership. The new leader restarts them.
 func (w *Worker) Yield() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -211,7 +219,8 @@ func (w *Worker) Yield() {
 	}
 }
 
-// Assistant returns a tenant's assistant by its name or its user id, or nil. It must not be called before Serve.
+// Assistant looks up a tenant's assistant by name or user ID, and returns nil if there is none. It must
+// not be called before Serve.
 func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && a.Serves(w.tenants[t]) {
 		return a
@@ -219,7 +228,7 @@ func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
 	return nil
 }
 
-// Reviewer returns the reviewer of a tenant, by its name.
+// Reviewer returns the moderation reviewer for the named tenant.
 func (w *Worker) Reviewer(tenant string) *moderation.Reviewer { return w.reviewers[tenant] }
 
 // Wants implements host.Consumer.
@@ -229,17 +238,18 @@ func (w *Worker) Wants(entity.Tenant) bool { return true }
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.workers.Go(func() {
 		if !w.workers.WaitReady() {
-			return // The event comes again after the next start.
+			return // The event is redelivered after a restart.
 		}
 		defer done(nil)
 		waiting, err := call[*pb.WaitingAnswersResponse](w.workers.Context(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
-		if err == nil { // Otherwise the conversation asks again.
+		if err == nil { // On error, the conversation's timer requests the answer again.
 			w.reconcile(e, waiting.Questions)
 		}
 	})
 }
 
-// reconcile makes the answers in progress those that were open at an event or later.
+// reconcile starts an answer for each open question, and cancels running answers that are no longer open.
+// It does not cancel questions newer than e, because the list may predate them.
 func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -259,7 +269,7 @@ func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 		w.answers[e.Ref][question] = cancel
 		w.count++
 		w.metrics.open.Inc()
-		w.workers.Go(func() { // It ends with the answer, or with Stop.
+		w.workers.Go(func() {
 			defer w.drop(e.Ref, question)
 			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
 		})
@@ -278,11 +288,11 @@ func (w *Worker) drop(in entity.Ref, question uint64) {
 }
 
 const (
-	// maxTries is how often a call is made while the server is overloaded, with tryPause between them.
+	// While the server is overloaded, a call is attempted up to maxTries times, tryPause apart.
 	maxTries, tryPause = 10, 200 * time.Millisecond
 )
 
-// call makes a call of the server, and returns its reply.
+// call invokes an entity method, retrying while the server is overloaded.
 func call[Resp proto.Message](ctx context.Context, w *Worker, caller entity.Caller, req proto.Message) (reply Resp, err error) {
 	for try := 1; ; try++ {
 		reply, err = invoke.Call[Resp](ctx, w.node, w.deps.Registry, caller, req)
@@ -300,19 +310,19 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		open: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "kith_assistant_answers_open", Help: "Answers in conversations that are being written, or wait for room at their model.",
+			Name: "kith_assistant_answers_open", Help: "Number of assistant answers in conversations that are running or queued.",
 		}),
 		endings: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_assistant_answers_total", Help: "Answers in conversations and through the AI API, by how they ended.",
+			Name: "kith_assistant_answers_total", Help: "Finished assistant answers in conversations and the AI API, by outcome.",
 		}, []string{"assistant", "ending"}),
 		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "kith_assistant_tokens_total", Help: "Tokens that models have read and written for assistants.",
+			Name: "kith_assistant_tokens_total", Help: "Input (read) and output (written) tokens used by assistants.",
 		}, []string{"assistant", "direction"}),
 	}
 	return m, errors.Join(r.Register(m.open), r.Register(m.endings), r.Register(m.tokens))
 }
 
-// count adds an answer that has ended.
+// count records the ending and token usage of a finished answer.
 func (m *metrics) count(a *Assistant, outcome *pb.AssistantUse) {
 	m.endings.WithLabelValues(a.Item.UserId, strings.ToLower(outcome.Ending.String())).Inc()
 	m.tokens.WithLabelValues(a.Item.UserId, "read").Add(float64(outcome.PromptTokens))

@@ -22,20 +22,21 @@ var (
 	kernel    = module + "/actors/entity"
 	policyPkg = module + "/actors/policy"
 
-	// The methods with the option gateway have no Feature. This function has a branch for each.
+	// Methods with the gateway option have no Feature. The function named by serviceAnswer handles them,
+	// with one branch per request type.
 	serviceDir    = "internal/service/signin"
 	serviceAnswer = "(*" + module + "/" + serviceDir + ".Service).Answer"
 
-	// definitions is the key in code.parts of what features pass to entity.Define.
+	// definitions is the key in codeIndex.parts under which calls to entity.Define are stored.
 	definitions = "definitions"
 )
 
 // codeIndex holds the type-checked Go code of all features.
 type codeIndex struct {
 	contract
-	bodies map[types.Object]fragment // of functions, and the values of package variables
-	keys   map[types.Object]string   // the names of policy keys, by their variables
-	errors map[types.Object]string   // declared errors as "code reason: message", by their variables
+	bodies map[types.Object]fragment // function bodies and package variable initializers
+	keys   map[types.Object]string   // policy key names, by variable
+	errors map[types.Object]string   // declared errors as "code reason: message", by variable
 	parts  map[string][]fragment     // handlers and hooks, by the Go type of their request or event
 }
 
@@ -47,8 +48,9 @@ type fragment struct {
 
 func (p fragment) inService() bool { return p.pkg.PkgPath == module+"/"+serviceDir }
 
-// loadCode reads the features as they are with the fresh files. It returns nil if there are none.
-// It accepts code that does not compile, because handlers are written after their types are generated.
+// loadCode type-checks and indexes the feature packages, using the newly generated files in fresh as an
+// overlay. It returns nil if there are no features. It tolerates compile errors, because handlers are
+// written after their types are generated.
 func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -79,7 +81,7 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, err
 	return all, nil
 }
 
-// featureDirs returns the folders that have handlers.
+// featureDirs returns the directories that contain handlers.
 func featureDirs(root string) (dirs []string, err error) {
 	files, err := find(root, ".go")
 	for _, name := range files {
@@ -97,8 +99,8 @@ func featureDirs(root string) (dirs []string, err error) {
 	return dirs, err
 }
 
-// parse drops the bodies of functions in libraries and in generated code. Checking their types would
-// take most of the time.
+// parse parses a Go file. It drops function bodies in libraries and generated code, because type-checking
+// them would dominate the run time.
 func parse(set *token.FileSet, name string, text []byte) (*ast.File, error) {
 	file, err := parser.ParseFile(set, name, text, parser.ParseComments|parser.SkipObjectResolution)
 	if file == nil || !strings.HasSuffix(name, generatedSuffix) && !isLibrary(name) {
@@ -141,7 +143,8 @@ func (c *codeIndex) index(pkg *packages.Package, file *ast.File) {
 }
 
 func (c *codeIndex) function(f *types.Func, body fragment) {
-	// What the kernel's machinery refuses is the same for all methods. Helpers such as Paging count.
+	// Skip kernel internals, whose errors are common to all methods, but index exported helpers such as
+	// Paging.
 	if !inKernel(body.pkg.PkgPath) || f.Exported() && f.Signature().Recv() == nil {
 		c.bodies[f] = body
 	}
@@ -155,7 +158,7 @@ func (c *codeIndex) function(f *types.Func, body fragment) {
 	}
 }
 
-// branch returns the statements of the gateway's function that run for a type of request.
+// branch returns the statements of the serviceAnswer function that run for the given request type.
 func branch(body fragment, request string) (run []fragment) {
 	is := func(e ast.Expr) bool { return goType(body.pkg.TypesInfo.TypeOf(e)) == request }
 	for _, s := range body.node.(*ast.BlockStmt).List {
@@ -178,7 +181,7 @@ func branch(body fragment, request string) (run []fragment) {
 		}
 		run = append(run, fragment{s, body.pkg})
 	}
-	return nil // Another desk answers it.
+	return nil // Another service handles this request.
 }
 
 func (c *codeIndex) variable(v types.Object, value fragment) {
@@ -208,7 +211,7 @@ func errorText(info *types.Info, args []ast.Expr) string {
 	return code + " " + constant.StringVal(info.Types[args[1]].Value) + ": " + constant.StringVal(info.Types[args[2]].Value)
 }
 
-// part notes a call that makes a handler, a hook or a definition.
+// part indexes call if it registers a handler, a hook or a definition.
 func (c *codeIndex) part(pkg *packages.Package, call *ast.CallExpr) {
 	if goType(pkg.TypesInfo.TypeOf(call)) != kernel+".Part" || len(call.Args) == 0 {
 		return
@@ -219,15 +222,15 @@ func (c *codeIndex) part(pkg *packages.Package, call *ast.CallExpr) {
 			on := goType(f.Params().At(1).Type())
 			c.parts[on] = append(c.parts[on], fragment{call.Args[0], pkg})
 		}
-	case "Define", "": // Shared code wraps Define: conversation.Content.
+	case "Define", "": // "" covers wrappers of Define, such as conversation.Content.
 		c.parts[definitions] = append(c.parts[definitions], fragment{call, pkg})
 	}
 }
 
-// inKernel reports whether an import path is that of package entity or policy.
+// inKernel reports whether pkg is the import path of package entity or policy.
 func inKernel(pkg string) bool { return pkg == kernel || pkg == policyPkg }
 
-// kernelCall returns the name of the kernel's function or method that is called, or "".
+// kernelCall returns the callee's name if it is in package entity or policy, and "" otherwise.
 func kernelCall(info *types.Info, call *ast.CallExpr) string {
 	if f := typeutil.Callee(info, call); f != nil && f.Pkg() != nil && inKernel(f.Pkg().Path()) {
 		return f.Name()
@@ -235,7 +238,7 @@ func kernelCall(info *types.Info, call *ast.CallExpr) string {
 	return ""
 }
 
-// goType returns the full name of a type, or of the type to which it points.
+// goType returns the fully qualified name of t, without a leading "*".
 func goType(t types.Type) string {
 	if t == nil {
 		return ""

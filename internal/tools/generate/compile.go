@@ -20,19 +20,18 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// module is Kith's module path. It comes from go.mod, by way of this program's build information.
+// module is Kith's module path, derived from this program's build information.
 var module = func() string {
-	info, _ := debug.ReadBuildInfo() // The go command always embeds it.
+	info, _ := debug.ReadBuildInfo() // The go command always embeds build information.
 	return strings.TrimSuffix(info.Main.Path, "/internal/tools")
 }()
 
-// All features share one Go package. Their messages refer to each other, and Go
-// packages must not import each other in a circle.
+// outputDir is the Go package for the generated code of all features. Separate packages would create
+// import cycles, because the messages refer to each other.
 const outputDir = "actors/pb"
 
-// find returns the files of the repository with this suffix, sorted. Their names are relative
-// to the root, with slashes, as in imports. Hidden folders, fixtures and npm packages are
-// skipped.
+// find returns the sorted paths of the files under root with the given suffix. Paths are slash-separated
+// and relative to root. It skips hidden directories, testdata and node_modules.
 func find(root, suffix string) (found []string, err error) {
 	err = fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		base := path.Base(name)
@@ -50,18 +49,17 @@ func find(root, suffix string) (found []string, err error) {
 	return found, err
 }
 
-// findSources returns the .proto files.
+// findSources returns the paths of all .proto files under root.
 func findSources(root string) ([]string, error) {
 	sources, err := find(root, ".proto")
 	if err != nil {
 		return nil, fmt.Errorf("look for .proto files: %w", err)
 	}
 	if len(sources) == 0 {
-		return nil, fmt.Errorf("there is no .proto file below %s", root)
+		return nil, fmt.Errorf("no .proto files found under %s", root)
 	}
 
-	// The output files of Kith's sources are in one folder, so their base names must
-	// differ.
+	// Sources under actors/ share one output directory, so their base names must be unique.
 	taken := map[string]string{}
 	for _, s := range sources {
 		if !strings.HasPrefix(s, "actors/") {
@@ -77,8 +75,8 @@ func findSources(root string) ([]string, error) {
 
 // compile parses and links the sources and returns the input for protoc plugins.
 func compile(ctx context.Context, root string, sources []string) (*pluginpb.CodeGeneratorRequest, error) {
-	// Warnings, such as unused imports, count as errors. All of them are reported
-	// together.
+	// Collect all errors instead of stopping at the first. Treat warnings, such as unused imports, as
+	// errors.
 	var faults []error
 	collect := func(e reporter.ErrorWithPos) { faults = append(faults, e) }
 	compiler := protocompile.Compiler{
@@ -101,8 +99,7 @@ func compile(ctx context.Context, root string, sources []string) (*pluginpb.Code
 	}
 	seen := map[string]bool{}
 	for _, f := range files {
-		// Code that is not part of Kith's binary is generated next to its source: that of
-		// tests and of additional features.
+		// Code for tests and custom features is generated next to its source, outside the shared package.
 		shared, own := path.Join(module, outputDir), path.Join(module, path.Dir(f.Path()))
 		if got := f.Options().(*descriptorpb.FileOptions).GetGoPackage(); got != shared && got != own {
 			return nil, fmt.Errorf("%s has go_package %q, want %q, or %q if it is not part of Kith", f.Path(), got, shared, own)
@@ -112,8 +109,8 @@ func compile(ctx context.Context, root string, sources []string) (*pluginpb.Code
 	return request, nil
 }
 
-// appendFile appends a file after the files that it imports, each only once, as plugins
-// expect.
+// appendFile appends f and its imports to list in dependency order and without duplicates, as protoc
+// plugins require.
 func appendFile(list []*descriptorpb.FileDescriptorProto, f protoreflect.FileDescriptor, seen map[string]bool) []*descriptorpb.FileDescriptorProto {
 	if seen[f.Path()] {
 		return list

@@ -14,12 +14,14 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// effects are what a method is known to do: what the code says that only it uses, and what the scripts show of
-// the code that it shares. All that it can reach would be several times as much, most of which never happens.
+// effects lists a method's events, errors and limits for the API reference. Effects of method-specific
+// code are found by static analysis. Effects of shared code are taken from the test scripts, because most
+// of its statically reachable effects never occur for a given method.
 type effects struct {
-	Events []string `json:"events,omitempty"` // of the call itself
-	Later  []string `json:"later,omitempty"`  // of its tells
-	// Each is "code reason: message". In the message, {key} is the value of a policy key and … is any other value.
+	Events []string `json:"events,omitempty"` // emitted by the call itself
+	Later  []string `json:"later,omitempty"`  // emitted by the call's tells
+	// Refusals lists errors as "code reason: message". In a message, {key} stands for the value of a
+	// policy key, and … for any other value.
 	Refusals []string `json:"refusals,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // policy keys
 }
@@ -48,7 +50,7 @@ type set map[string]bool
 
 func (s set) sorted() []string { return slices.Sorted(maps.Keys(s)) }
 
-// add adds all texts but "".
+// add inserts the non-empty texts and returns s.
 func (s set) add(texts ...string) set {
 	for _, text := range texts {
 		s[text] = true
@@ -60,28 +62,28 @@ func (s set) add(texts ...string) set {
 // walker follows the code from a handler to every declaration that it references.
 type walker struct {
 	*codeIndex
-	server string // whose hooks count, besides Kith's
-	own    bool   // it stays in the packages of the handler and of the hooks before it
+	server string // custom server whose hooks are also followed, if any
+	own    bool   // stay within the packages of the handler and its Before hooks
 	seen   map[visit]bool
 
 	emitted, refusals map[effectSite]bool
 	limits            set
 }
 
-// A visit is a piece of code with the known values of its parameters.
+// A visit identifies a syntax node and the known argument values with which it was walked.
 type visit struct {
 	node      ast.Node
 	arguments string
 }
 
-// values has what variables stand for in a sentence.
+// values maps variables to the text that represents them in an error message.
 type values map[types.Object]string
 
-// effectSite is a place where code returns a refusal or emits an event.
+// effectSite is a source position that returns an error or emits an event.
 type effectSite struct {
-	text    string // the refusal, or the name of the event
+	text    string // the error text or event name
 	at      token.Pos
-	service bool // it is in the gateway, whose methods have no scripts
+	service bool // the site is in the sign-in service, which has no test scripts
 }
 
 func (c *codeIndex) walkFrom(request, server string, own bool) *walker {
@@ -112,7 +114,7 @@ func (c *codeIndex) effectsOf(server string, shown map[string]effects) map[strin
 			refusals.add(sentenceOf(refusal, reached))
 		}
 		for _, refusal := range reached {
-			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // A test of package docs forbids it.
+			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // Expose it, so that the test in package docs that forbids this code fails.
 				refusals.add(refusal)
 			}
 		}
@@ -183,7 +185,8 @@ func (w *walker) follow(p fragment, arguments string, known values) {
 	})
 }
 
-// enter follows a name from one piece to another. Of shared code, an own walk takes only the limits that the first piece names.
+// enter follows a reference from one fragment to another. If w.own is set and the target is in another
+// package, it only records the policy keys that the target uses directly.
 func (w *walker) enter(from, to fragment, arguments string, known values) {
 	if !w.own || to.node == nil || to.pkg == from.pkg {
 		w.follow(to, arguments, known)
@@ -196,7 +199,7 @@ func (w *walker) enter(from, to fragment, arguments string, known values) {
 	}
 }
 
-// origin returns the declared function for an instance of a generic one.
+// origin returns the generic declaration of an instantiated function, or o itself otherwise.
 func origin(o types.Object) types.Object {
 	if f, ok := o.(*types.Func); ok {
 		return f.Origin()
@@ -204,7 +207,7 @@ func origin(o types.Object) types.Object {
 	return o
 }
 
-// assign notes the value of a new variable, and forgets that of one that changes.
+// assign records the values of newly declared variables, and forgets the values of reassigned variables.
 func (w *walker) assign(info *types.Info, s *ast.AssignStmt, known values) {
 	for i, left := range s.Lhs {
 		if name, ok := left.(*ast.Ident); ok && s.Tok == token.DEFINE && len(s.Lhs) == len(s.Rhs) {
@@ -215,13 +218,14 @@ func (w *walker) assign(info *types.Info, s *ast.AssignStmt, known values) {
 	}
 }
 
-// literal assumes that code makes an event to emit it, and a request to send it. Messages are also
-// made to rewrite or to show them, so they count only where they are emitted.
+// literal handles a composite literal, assuming that a constructed event is emitted and a constructed
+// request is sent. History events are an exception: they are also constructed for editing and display, so
+// only an Emit call records them.
 func (w *walker) literal(in fragment, name string, at token.Pos) {
 	if e, ok := w.events[name]; ok && !e.history {
 		w.emit(name, at)
 	}
-	waits := in.inService() // The gateway passes on what its commands refuse.
+	waits := in.inService() // Services return the errors of the commands that they call.
 	if m, ok := w.requests[name]; ok && (m.query && !w.own || waits) {
 		w.run(name)
 	}
@@ -235,7 +239,7 @@ func (w *walker) emit(name string, at token.Pos) {
 	}
 }
 
-// call follows a call, and reports whether its arguments count.
+// call walks into the callee, and reports whether the arguments should be walked as well.
 func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 	info := in.pkg.TypesInfo
 	switch name := kernelCall(info, call); {
@@ -282,10 +286,11 @@ func (w *walker) refusal(in fragment, call *ast.CallExpr, known values) {
 	w.refusals[effectSite{text, call.Pos(), in.inService()}] = true
 }
 
-// value returns what a sentence says in the place of an expression.
+// value returns the text that represents e in an error message: a constant, {key} for a policy key, or
+// anyValue.
 func (w *walker) value(info *types.Info, e ast.Expr, known values) string {
 	if _, plain := info.TypeOf(e).(*types.Basic); !plain {
-		return anyValue // Its String method decides.
+		return anyValue // The type may have its own String method.
 	}
 	if v := info.Types[e].Value; v != nil {
 		return fmt.Sprint(constant.Val(v))

@@ -13,20 +13,20 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// There is one file of facts for each proto package, so that a server with features of its own
-// changes none of Kith's. They are not in package pb, where a changed sentence would rebuild everything.
+// Each proto package has its own facts file, so that a custom server does not modify Kith's files. They
+// are kept out of package pb, where rewording an error would rebuild everything.
 const (
 	factsDir    = "docs/facts/"
 	factsSuffix = ".facts.json"
 )
 
-// facts are what the API reference needs, and the descriptors of a running server do not have.
+// facts contains the data for the API reference that is missing from runtime descriptors.
 type facts struct {
 	Comments map[protoreflect.FullName]string `json:"comments"`
 	Methods  map[string]effects               `json:"methods"`
 }
 
-// A contract has the requests and the events of all .proto files, by the names of their Go types.
+// A contract indexes the requests and events of all .proto files by Go type name.
 type contract struct {
 	requests map[string]rpc
 	events   map[string]event
@@ -42,7 +42,7 @@ type event struct {
 	history bool
 }
 
-// addFacts adds the files of facts to the generated ones.
+// addFacts generates the facts files and adds them to fresh.
 func addFacts(root string, request *pluginpb.CodeGeneratorRequest, fresh map[string][]byte) error {
 	gen, err := protogen.Options{}.New(request)
 	if err != nil {
@@ -124,18 +124,16 @@ func isSet(option protoreflect.Message, name protoreflect.Name) bool {
 	return f != nil && option.Has(f)
 }
 
-// customServer matches the folder of a server with features of its own: the example, or a copy
-// of it in servers/.
+// customServer matches the directory of a custom server: docs/example, or a subdirectory of servers/.
 var customServer = regexp.MustCompile(`^(docs/example|servers/[^/]+)`)
 
-// serverOf returns the folder of the custom server that contains a Go package, or "" if the
-// package is part of Kith.
+// serverOf returns the directory of the custom server that contains pkg, or "" if pkg is part of Kith.
 func serverOf(pkg string) string {
 	return customServer.FindString(strings.TrimPrefix(pkg, module+"/"))
 }
 
-// methods returns the effects of Kith's methods. For another server it returns those of its own
-// methods, and what its hooks and its scripts add to Kith's.
+// methods returns the effects of each method. For a custom server, it returns only the effects that the
+// server adds to Kith's.
 func (c *codeIndex) methods(server string, shown map[string]effects) map[string]effects {
 	all := c.effectsOf(server, shown)
 	if server != "" {

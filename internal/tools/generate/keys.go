@@ -42,11 +42,11 @@ func runKeys(gen *protogen.Plugin) error {
 
 // keyPart is one component of a row key, in Go.
 type keyPart struct {
-	field, name string // the struct's field and the name of a parameter
+	field, name string // names as a struct field and as a parameter
 	kind        partKind
 }
 
-// partKind is the type of a part and the suffix of the methods of Key for it.
+// partKind holds a key component's Go type, and the name of the Key method that encodes it.
 type partKind struct{ goType, method string }
 
 var partKinds = map[string]partKind{
@@ -89,12 +89,12 @@ func writeKey(g *protogen.GeneratedFile, table string, parts []keyPart) {
 	for _, p := range parts {
 		g.P(p.field, " ", goType(p))
 	}
-	g.P("}\n\n// Row says which rows have such keys.\nfunc (", key, ") Row() *", table, " { return nil }\n")
+	g.P("}\n\n// Row identifies the row type of this key. It always returns nil.\nfunc (", key, ") Row() *", table, " { return nil }\n")
 
-	g.P("// AppendTo appends the key to the bytes of a longer one.")
+	g.P("// AppendTo appends the encoded key to b.")
 	g.P("func (k ", key, ") AppendTo(b ", use("Key"), ") ", use("Key"), " {\nreturn b", appended(parts, "k.", true), "\n}\n")
 
-	g.P("// TakeFrom splits off a leading key.")
+	g.P("// TakeFrom decodes a key from the start of b, and returns the remaining bytes.")
 	g.P("func (", key, ") TakeFrom(b ", use("Key"), ") (k ", key, ", rest ", use("Key"), ") {")
 	for _, p := range parts {
 		g.P("k.", p.field, ", b = b.Take", p.kind.method, "()")
@@ -105,7 +105,7 @@ func writeKey(g *protogen.GeneratedFile, table string, parts []keyPart) {
 	for i, p := range parts[:len(parts)-1] {
 		by, params = append(by, p.field), append(params, p.name+" "+goType(p))
 		name := table + "By" + strings.Join(by, "")
-		g.P("// ", name, " names the rows whose keys begin so.")
+		g.P("// ", name, " returns the prefix of all keys that start with the given values.")
 		g.P("func ", name, "(", strings.Join(params, ", "), ") ", use("Prefix"), "[", key, "] {")
 		g.P("return ", use("Prefix"), "[", key, "](", use("Key"), "(nil)", appended(parts[:i+1], "", false), ")\n}\n")
 	}

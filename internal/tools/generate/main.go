@@ -1,13 +1,15 @@
-// Generate generates Go code from every .proto file of the repository, in actors/pb or, if
-// go_package says so, next to the source. It also generates the types of the web client, and
-// what the API reference says about each method, for which it reads the handlers and the scripts.
+// Generate compiles every .proto file in the repository to Go. It writes the output to actors/pb or next
+// to the source, depending on go_package. It also generates the web client's TypeScript types, and
+// extracts each method's events and errors from the handlers and test scripts for the API reference.
 //
-// It needs only Go. The compiler (protocompile) and the plugins (protoc-gen-go and
-// protoc-gen-go-vtproto) are libraries, so go.sum fixes everything that affects the
-// output. The same sources always give the same bytes, which CI relies on:
+// It does not need protoc. The compiler (protocompile) and the plugins (protoc-gen-go and
+// protoc-gen-go-vtproto) are linked as libraries, so go.sum pins everything that affects the output. CI
+// relies on the output being reproducible.
 //
-//	go run ./generate -root ../..          # write what is stale, remove what is left over
-//	go run ./generate -root ../.. -check   # write nothing, fail if anything would be written
+// Usage:
+//
+//	go run ./generate -root ../..         # update stale files and delete obsolete ones
+//	go run ./generate -root ../.. -check  # fail if any file is out of date
 package main
 
 import (
@@ -18,11 +20,11 @@ import (
 )
 
 func main() {
-	root := flag.String("root", ".", "the repository's root")
-	check := flag.Bool("check", false, "write nothing; fail and list the files that are out of date")
+	root := flag.String("root", ".", "path to the repository root")
+	check := flag.Bool("check", false, "list out-of-date files and fail instead of updating them")
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "generate: takes no arguments, only flags; got %q\n", flag.Args())
+		fmt.Fprintf(os.Stderr, "generate: unexpected arguments: %q\n", flag.Args())
 		os.Exit(2)
 	}
 	if err := run(*root, *check); err != nil {

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// Kith's options, from actors/pb/options.proto. This program generates the code of that
-// file, so it cannot import it.
+// Names of the custom options in actors/pb/options.proto. This program cannot import their Go definitions,
+// because it generates them.
 const (
 	tableOption protoreflect.FullName = "kith.v1.table"
 	eventOption protoreflect.FullName = "kith.v1.event"
@@ -20,7 +20,7 @@ const (
 	opOption    protoreflect.FullName = "kith.v1.op"
 )
 
-// optionReader reads Kith's options, which the plugins' request holds as unknown bytes.
+// optionReader decodes Kith's custom options, which appear as unknown fields in the plugin request.
 type optionReader struct{ types *dynamicpb.Types }
 
 func newOptionReader(gen *protogen.Plugin) (optionReader, error) {

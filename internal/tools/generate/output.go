@@ -22,7 +22,7 @@ type drift struct {
 	superfluous []string // their .proto file no longer exists
 }
 
-// compare reads the generated files and ignores all others.
+// compare returns the differences between the generated files on disk and fresh.
 func compare(root string, fresh map[string][]byte) (drift, error) {
 	var d drift
 	for _, name := range slices.Sorted(maps.Keys(fresh)) {
@@ -79,8 +79,7 @@ func (d drift) repair(root string, fresh map[string][]byte) error {
 	return nil
 }
 
-// replace replaces a file in one step, so that a concurrent build never reads a part of
-// it.
+// replace writes a file atomically, so that a concurrent build never reads a partial file.
 func replace(path string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// readScripts returns what the scripts of a server show of each method; "" is Kith. They are tests, so all of it does happen.
-// Package sim describes their format.
+// readScripts returns each method's effects as recorded in a server's test scripts. An empty server means
+// Kith itself. See package sim for the script format.
 func readScripts(root, server string) (map[string]effects, error) {
 	pattern := "actors/feature/*/*.txt"
 	if server != "" {
@@ -28,7 +28,7 @@ func readScripts(root, server string) (map[string]effects, error) {
 }
 
 func readScript(text string, shown map[string]effects) {
-	held := false // The tells of an earlier call are shown below this one.
+	held := false // The previous call used "hold", so its tells appear in this call's output.
 	for paragraph := range strings.SplitSeq(text, "\n\n") {
 		call, outcome, _ := strings.Cut(paragraph, "\n----\n")
 		for strings.HasPrefix(call, "#") {
@@ -38,7 +38,7 @@ func readScript(text string, shown map[string]effects) {
 		if len(words) < 2 || !strings.Contains(words[1], ".") {
 			continue
 		}
-		outcome, _, _ = strings.Cut(outcome, "\ntimer ") // It was only due.
+		outcome, _, _ = strings.Cut(outcome, "\ntimer ") // Timer output is not caused by the call.
 		e := shown[words[1]]
 		for line := range strings.SplitSeq(outcome, "\n") {
 			switch said := strings.Fields(line); {
@@ -55,10 +55,11 @@ func readScript(text string, shown map[string]effects) {
 	}
 }
 
-// placeholder matches what stands for a value in a sentence, and names its policy key if it has one.
+// placeholder matches a parameter in an error template, and captures its policy key, if any.
 var placeholder = regexp.MustCompile(anyValue + `|\{(\w+)\}`)
 
-// sentenceOf returns the refusal in the code that a script shows with its values, or "". Of several, the longest says most.
+// sentenceOf returns the longest error template in written that matches the formatted error shown, or ""
+// if none matches.
 func sentenceOf(shown string, written []string) (best string) {
 	for _, refusal := range written {
 		parts := placeholder.Split(refusal, -1)

@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// slowestShown is the length of the summary's list of slow tests.
+// slowestShown is the number of slow tests listed in the summary.
 const slowestShown = 20
 
 // missingProgram matches the skip message of a test whose external program is not installed.
@@ -35,7 +35,7 @@ type result struct {
 	pkg, name string
 	action    string // pass, fail or skip
 	seconds   float64
-	skipped   bool // the test or one of its subtests
+	skipped   bool // the test or one of its subtests was skipped
 	output    []byte
 }
 
