@@ -162,7 +162,7 @@ inConsole(
     await page.follows('Backups');
     await page.sees('No backups yet');
     assert.equal(await page.evaluate(() => document.cookie), '');
-    await (await open(link)).sees('This link was used before');
+    await (await open(link)).sees('This link was already used');
     await page.sees('You are not signed in');
     await page.goto(server.runCommand('console'));
     await page.presses('Sign out of the console');

@@ -43,7 +43,7 @@ browserTest('who is accepted as a follower reads a page, until they are removed'
     .waitFor();
   assert.equal(await post(bob, 'good morning').count(), 0, 'a stranger reads what is for followers');
   await post(bob, 'hello, world').getByRole('link', { name: '0 comments' }).click();
-  await bob.page.getByText('Follow this person to comment').waitFor();
+  await bob.page.getByText('Follow this user to comment').waitFor();
   await goes(bob, `#/people/${ann.id}`);
   await bob.page.getByRole('button', { name: 'Follow', exact: true }).click();
   await bob.page.getByText('Follow request sent').waitFor();

@@ -138,7 +138,7 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
     await kid.getByText('help@harbour.example').waitFor();
 
     const operator = await open(server.runCommand('console'));
-    await operator.getByRole('link', { name: 'may be too young' }).click();
+    await operator.getByRole('link', { name: 'may be underage' }).click();
     await operator.getByRole('row', { name: 'kid Frozen' }).getByRole('link').click();
     await operator.getByText('This is my child, who is eleven').waitFor();
     await operator.getByRole('button', { name: 'Erase as underage' }).click();
@@ -150,7 +150,7 @@ browserTest('a child who has given a wrong date is reported, frozen, and erased 
         (await server.call(server.token('mum', 'another'), 'People.Get', { user_ids: ['kid'] })).people[0].gone,
     );
     await operator.getByRole('link', { name: 'Audit log' }).click();
-    await operator.getByRole('row', { name: 'erase a child' }).waitFor();
+    await operator.getByRole('row', { name: 'erase an underage user' }).waitFor();
   } finally {
     await Promise.all(pages.map((page) => page.close()));
     await server.stop();

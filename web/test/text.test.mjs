@@ -137,7 +137,7 @@ browserTest('a refusal is in the language of the page', async (fixture) => {
   await ann.page.getByRole('link', { name: 'Bob' }).click();
   await ann.page.getByRole('textbox').fill('四');
   await ann.page.keyboard.press('Enter');
-  await ann.page.getByText('最多可以发送 3 条消息').waitFor();
+  await ann.page.getByText('最多只能发送 3 条消息').waitFor();
 });
 
 browserTest('a long name does not push the mark of a scammer off the screen', async (fixture) => {

@@ -71,7 +71,8 @@ export async function showReclaimStatus() {
 
 /** localizeReclaimError rethrows a recovery error with a more specific message in the user's language. */
 export function localizeReclaimError(no: ApiError): never {
-  const text = no.code === 'conflict' ? strings.otherAccount : no.reason === 'no_account_to_recover' && strings.noAnchor;
+  const text =
+    no.code === 'conflict' ? strings.otherAccount : no.reason === 'no_account_to_recover' && strings.noAnchor;
   throw text ? new ApiError(no.code, text) : no;
 }
 

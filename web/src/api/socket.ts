@@ -41,7 +41,8 @@ const errorTexts: Record<string, () => Promise<{ default: Record<string, string>
 };
 
 /** formatParam shows RFC 3339 times in the user's time zone, and other values unchanged. */
-const formatParam = (value = '') => (/^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(language.value) : value);
+const formatParam = (value = '') =>
+  /^\d{4}-.*Z$/.test(value) && Date.parse(value) ? new Date(value).toLocaleString(language.value) : value;
 
 /** toApiError translates a server error by its reason. Without a translation, it uses the server's English message. */
 export async function toApiError({ code = '', reason = '', detail = '', params }: Problem): Promise<ApiError> {

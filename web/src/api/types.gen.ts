@@ -6,31 +6,54 @@
 
 /** Request and response of each method. */
 export interface Methods {
-  /** Send sends a message. The caller needs the right SEND. In a tribe or on a page it is a post, in a thread a comment. */
+  /**
+   * Send sends a message and emits MessageSent. In a tribe or on a page the message is a post, and in a
+   * thread it is a comment. The caller needs the SEND right, plus any right that the content requires,
+   * such as SEND_IMAGES. Retrying with the same `request_id` does not send a duplicate.
+   *
+   * It fails with `message_too_long` beyond `max_text_utf16`, and with `message_too_large` beyond
+   * `max_content_bytes`.
+   */
   'Messages.Send': [SendRequest, SendResponse];
   /**
-   * Edit replaces the content of a message. Only its author may do this, within the time that
-   * the profile sets. Forwarded messages and polls cannot be edited.
+   * Edit replaces the content of a message and emits MessageEdited. Only the author can edit a message,
+   * and only within `edit_window`; later calls fail with `edit_window_expired`. Forwarded messages, polls,
+   * live locations and view-once images cannot be edited.
    */
   'Messages.Edit': [EditRequest, EditResponse];
   /**
-   * Revoke deletes a message for everybody. Its author may do this within the time that the
-   * profile sets; whoever has the right DELETE_MESSAGES may do it at any time. In a direct
-   * conversation, the profile can also allow it for the other person. Former members can still
-   * revoke their own messages within that time, also in a group that was dissolved. Posts and comments
-   * can be revoked by their author at any time.
+   * Revoke deletes a message for everyone, including its forwarded copies, and emits MessageRevoked.
+   * Revoking it again has no effect.
+   *
+   * Authors can revoke their messages within `revoke_window_direct` or `revoke_window_group`, even after
+   * they leave or the group is dissolved; later calls fail with `revoke_window_expired`. There is no time
+   * limit for tribe posts, for comments, or for members with the DELETE_MESSAGES right, who can revoke any
+   * message. If `revoke_direct_by_either` is set, both users of a direct conversation can revoke each
+   * other's messages.
    */
   'Messages.Revoke': [RevokeRequest, RevokeResponse];
-  /** Delete deletes messages for the caller only, on all their devices. */
+  /**
+   * Delete deletes up to `history_page` messages for the caller only, and sends MessagesHidden to the
+   * caller's devices. Current and former members can call it. For tribe posts and comments, it fails with
+   * `delete_for_me_unsupported`.
+   */
   'Messages.Delete': [DeleteRequest, DeleteResponse];
-  /** Forward copies messages from one conversation to another. */
+  /**
+   * Forward copies up to `max_forwards` messages to another conversation. The caller must be able to read
+   * the originals, and needs the SEND right in the destination. It fails with `chat_protected` if the
+   * source has content protection on, and with `daily_forward_limit_reached` beyond
+   * `max_forwards_per_day`.
+   */
   'Messages.Forward': [ForwardRequest, ForwardResponse];
   /**
-   * Limits says for how long messages can be edited and revoked, so that a client offers only what
-   * will work. The values only change while the server restarts: ask once for each connection.
+   * Limits returns the time limits for editing and revoking messages, so that clients can hide unavailable
+   * actions. The limits change only when the server restarts, so call it once per connection.
    */
   'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
-  /** History returns a page of messages. */
+  /**
+   * History returns a page of up to `history_page` messages. Current and former members can call it, and
+   * receive only the messages that they may read. Other callers get `conversation_not_found`.
+   */
   'Messages.History': [HistoryRequest, HistoryResponse];
   /**
    * Pair adds an accessory to the caller's account and returns its ID. It is idempotent: pairing the same
@@ -365,134 +388,192 @@ export interface Methods {
    * requirement to the user, call the corresponding method over HTTP, and reconnect.
    */
   'Devices.Requirements': [RequirementsRequest, RequirementsResponse];
-  /** Set gives a mark to a person, or removes it. Only the operator can do this, with `kith mark`. */
+  /**
+   * Set assigns or removes a user's mark. Only the operator can call it, with `kith mark` or a server key
+   * that may moderate.
+   */
   'Marks.Set': [SetMarkRequest, SetMarkResponse];
-  /** Get returns the cards of people. Those who do not exist are left out. */
+  /** Get returns the cards of up to 100 users. Any user may call it. Users who do not exist are omitted. */
   'People.Get': [GetPeopleRequest, GetPeopleResponse];
-  /** Preview returns the caller's own card as somebody else gets it. */
+  /** Preview returns the caller's own card as another user or audience would see it. */
   'People.Preview': [PreviewPersonRequest, PreviewPersonResponse];
-  /** MarkRead marks all messages up to a seq as read by the caller. */
+  /**
+   * MarkRead marks all messages up to a seq as read by the calling member, and returns the remaining
+   * unread counts. It sends ReadMoved if the read marker advances. The marker never moves backward, so the
+   * call is idempotent.
+   */
   'Receipts.MarkRead': [MarkReadRequest, MarkReadResponse];
-  /** MarkDelivered marks all messages up to a seq as delivered to a device of the caller. */
+  /**
+   * MarkDelivered marks all messages up to a seq as delivered to the calling member. It sends
+   * DeliveredMoved if the position advances, and is idempotent. Read messages always count as delivered.
+   */
   'Receipts.MarkDelivered': [MarkDeliveredRequest, MarkDeliveredResponse];
   /**
-   * Readers returns who has read a message. Only its author may call it, and only if their own
-   * read receipts are on. It is refused in channels, in groups with more members than the
-   * profile allows, and when the message is older than the profile allows.
+   * Readers lists the users who have read or received a message in a direct conversation or group. Only
+   * the author can call it. It fails with `read_receipts_off` if the caller's own receipts are off, with
+   * `group_too_large_for_receipts` beyond `max_readers_group` members, and with `read_receipts_expired`
+   * after `readers_window`.
    */
   'Receipts.Readers': [ReadersRequest, ReadersResponse];
   /**
-   * SetSharing turns read receipts on or off: whether others see how far the caller has read,
-   * and whether the caller sees how far others have read.
+   * SetSharing turns the caller's read receipts on or off. While they are off, the caller cannot see other
+   * users' receipts either. The change is applied to the caller's conversations asynchronously.
    */
   'Receipts.SetSharing': [SetSharingRequest, SetSharingResponse];
   /** Sharing reports whether the caller's read receipts are on. */
   'Receipts.Sharing': [SharingRequest, SharingResponse];
   /**
-   * List returns the caller's conversations in the order of their last message, as clients
-   * show them.
+   * List returns a page of the caller's dialogs, most recently active first. By default it excludes
+   * archived dialogs, hidden dialogs and message requests.
    */
   'Dialogs.List': [ListDialogsRequest, ListDialogsResponse];
-  /** Sync returns everything that has changed since a device was last connected, in pages. */
+  /**
+   * Sync returns the changes to the caller's dialogs since a sync token was issued, including missed
+   * events. Call it after connecting, and repeat while `more` is true. A malformed token fails with
+   * `invalid_sync_token`.
+   */
   'Dialogs.Sync': [SyncRequest, SyncResponse];
-  /** SetPinned pins a dialog to the top of the caller's list, moves it there, or unpins it. */
+  /**
+   * SetPinned pins, reorders or unpins a dialog in the caller's list. It fails with
+   * `too_many_pinned_dialogs` beyond `max_pinned_dialogs`, and with `hidden_dialog_not_pinnable` for a
+   * hidden dialog.
+   */
   'Dialogs.SetPinned': [SetPinnedRequest, SetPinnedResponse];
-  /** SetMuted mutes a dialog for the caller until a time, or unmutes it. */
+  /** SetMuted mutes a dialog for the caller until the given time, or unmutes it. */
   'Dialogs.SetMuted': [SetMutedRequest, SetMutedResponse];
-  /** SetArchived moves a dialog into the caller's archive, or out of it. */
+  /** SetArchived archives or unarchives one of the caller's dialogs. */
   'Dialogs.SetArchived': [SetArchivedRequest, SetArchivedResponse];
   /**
-   * SetHidden hides a dialog from the caller's own list, until they ask for the hidden ones. This
-   * helps against somebody who looks at the screen, and against nothing else. Notices, favourites and other lists
-   * of the caller still have the ids of hidden tribes and pages: leave these out on the screen.
+   * SetHidden hides or unhides one of the caller's dialogs. A hidden dialog is unpinned, and List returns
+   * it only if `hidden` is set. This protects only against someone looking at the screen. Notices,
+   * favorites and other lists still contain the IDs of hidden tribes and pages, so clients must filter
+   * them out.
    */
   'Dialogs.SetHidden': [SetHiddenRequest, SetHiddenResponse];
-  /** SetDraft saves what the caller has begun to write, for all their devices. */
+  /**
+   * SetDraft saves or deletes the caller's draft for a dialog and syncs it to their other devices. The
+   * last write wins. Drafts have the same size limits as messages.
+   */
   'Dialogs.SetDraft': [SetDraftRequest, SetDraftResponse];
-  /** MarkUnread marks a dialog as unread for the caller, or removes this mark. */
+  /**
+   * MarkUnread sets or clears the caller's manual unread flag on a dialog. Reading messages does not clear
+   * the flag; the client must do so.
+   */
   'Dialogs.MarkUnread': [MarkUnreadRequest, MarkUnreadResponse];
   /**
-   * Open returns the direct conversation of the caller and another user. It creates the
-   * conversation if it does not exist.
+   * Open returns the caller's direct conversation with another user, creating it if needed.
    *
-   * The other person's privacy rules decide about their side. If the caller may write to them, it
-   * is open. If the caller may send a request, the conversation is among the other person's
-   * requests until they accept it or write; before that, the caller can send only a few messages.
-   * If the caller may do neither, the reply is the same as for a request, and nobody reads what
-   * the caller writes; some servers return the error `denied` instead.
+   * The recipient's privacy rules determine the result. If the caller may message them, the conversation
+   * opens normally. If the caller may only send a message request, it appears in the recipient's requests,
+   * and the caller can send up to `max_request_messages` messages until it is accepted. Otherwise the call
+   * appears to succeed but no messages are delivered, or it fails with `cannot_message_user` if
+   * `silent_refusals` is false.
+   *
+   * It fails with `recipient_blocked` if the caller has blocked the user, and with
+   * `too_many_message_requests` beyond `max_requests_per_day`.
    */
   'Directs.Open': [OpenDirectRequest, OpenDirectResponse];
   /**
-   * Accept moves a conversation from the caller's requests to their dialogs. Whoever
-   * writes or reacts there, or opens it from their side, accepts, too. The other person is not
-   * told, but can now see what the caller has read.
+   * Accept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
+   * Open also accepts it. The sender is not notified, but can now see the caller's read receipts.
    */
   'Directs.Accept': [AcceptDirectRequest, AcceptDirectResponse];
   /**
-   * Decline removes a conversation from the caller's requests, or one with somebody whom the
-   * caller has blocked from their dialogs. The other person is not told, and nothing that they
-   * write reaches the caller. If the caller opens the conversation later, it goes on from there. The
-   * messages of a conversation with a blocked person are gone for the caller, also after an unblock.
+   * Decline declines a message request, or deletes the caller's dialog with a user they have blocked. The
+   * other user is not notified, and their messages are not delivered until the caller opens the
+   * conversation again. Deleting a dialog with a blocked user permanently removes its history for the
+   * caller. For an open conversation, it fails with `not_message_request`.
    */
   'Directs.Decline': [DeclineDirectRequest, DeclineDirectResponse];
   /**
-   * Clear deletes all messages for both people, on all their devices, which receive
-   * MessagesExpired. Messages that are sent at the same time stay. Copies that were forwarded are
-   * revoked. If the other person has blocked the caller, they keep what they had, but cannot forward it; the caller
-   * cannot notice that. It is refused unless the profile lets both people revoke all messages at
-   * any time: see `clear_direct` in Messages.Limits. A talk with an assistant can always be cleared.
+   * Clear deletes the history of a direct conversation for both users, and sends MessagesExpired to their
+   * devices. Forwarded copies are revoked, and concurrently sent messages are kept. A peer who has blocked
+   * the caller keeps their history but cannot forward it; the caller cannot detect this.
+   *
+   * Either user can call it if `clear_direct` in Messages.Limits is true; otherwise it fails with
+   * `clear_history_disabled`. A conversation with an assistant can always be cleared.
    */
   'Directs.Clear': [ClearDirectRequest, ClearDirectResponse];
-  /** List returns the caller's notices, the latest first. */
+  /** List returns the caller's notices, newest first. The server keeps up to 100, each for `activity_ttl`. */
   'Notices.List': [ActivityRequest, ActivityResponse];
   /** MarkSeen marks the caller's notices as read. */
   'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /**
-   * Create announces a meetup, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
-   * If the organiser leaves the tribe, their meetups are called off.
+   * Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
+   * Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
+   * are canceled.
    */
   'Meetups.Create': [CreateMeetupRequest, CreateMeetupResponse];
-  /** Get returns a date of a meetup. If the caller may not read it, the error is the same as if there were none. */
+  /**
+   * Get returns one date of a meetup. It fails with `post_not_found` if the meetup does not exist or the
+   * caller cannot read it.
+   */
   'Meetups.Get': [GetMeetupRequest, GetMeetupResponse];
-  /** List returns the dates in a tribe that are not over and that the caller may read, the earliest first. */
+  /** List returns a tribe's upcoming and ongoing meetup dates that the caller can read, earliest first. */
   'Meetups.List': [ListMeetupsRequest, ListMeetupsResponse];
-  /** Mine is List for all tribes of the caller, with only the dates that they organise, go to, may go to or wait for. It returns the first 50. */
+  /**
+   * Mine returns the caller's next 50 meetup dates across all their tribes. It includes dates that they
+   * organize, and dates for which their RSVP is GOING, MAYBE or WAITING.
+   */
   'Meetups.Mine': [MyMeetupsRequest, MyMeetupsResponse];
   /**
-   * Change changes the fields that are set, for all dates. Only the organiser may do this. More seats go to those who wait, and there
-   * cannot be fewer than are taken. If the area or the address changes, all who have answered are told.
+   * Change updates a meetup's details for all its dates. Only the organizer can call it. New seats are
+   * assigned to the waitlist, and `seats` cannot be less than the number already taken. Attendees are
+   * notified if the area or address changes.
    */
   'Meetups.Change': [ChangeMeetupRequest, ChangeMeetupResponse];
   /**
-   * Move gives a date another time. It must stay between the dates before and after it. Only the organiser may do this. Answers stay,
-   * and all who have answered are told.
+   * Move reschedules one date of a meetup and notifies its attendees. Only the organizer can call it. The
+   * date must stay between the previous and next dates. RSVPs are kept.
    */
   'Meetups.Move': [MoveMeetupRequest, MoveMeetupResponse];
-  /** Cancel calls off one date, or all that are not over, for good. The organiser and moderators may do this. All who have answered are told. */
+  /**
+   * Cancel permanently cancels one date or all remaining dates of a meetup, and notifies the attendees.
+   * Only the organizer and moderators can call it.
+   */
   'Meetups.Cancel': [CancelMeetupRequest, CancelMeetupResponse];
   /**
-   * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
-   * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever asks for more guests
-   * than there is room for, or while others wait, is refused and keeps what they have. An answer ends with a block, or if the post is no longer for them.
-   * A minor can only go to an address that a moderator or somebody whom they know has given, and who has not posed to them as a minor.
+   * Answer sets or withdraws the caller's RSVP for a date. The caller must be a member of the tribe.
+   *
+   * GOING reserves seats for the caller and their guests, or adds them to the waitlist. The waitlist is
+   * strictly first come, first served: if the first user needs three seats and only two are free, those
+   * two stay empty. Adding guests to an existing reservation fails, and leaves it unchanged, if there are
+   * too few seats or the waitlist is not empty.
+   *
+   * An RSVP is deleted if the user or the organizer blocks the other, or if the user loses access to the
+   * post. A minor can attend a meetup that has an address only if the organizer is a moderator or someone
+   * they know, and has not posed as a minor to them.
    */
   'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
-   * Attendees lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
-   * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
+   * Attendees lists the users with a given RSVP state, in the order in which they responded. The organizer
+   * sees everyone. Other members can list only GOING and MAYBE, and do not see `unlisted` users, users who
+   * hide their profile from them, or minors who do not know them.
    */
   'Meetups.Attendees': [MeetupAttendeesRequest, MeetupAttendeesResponse];
-  /** RemoveAttendee takes somebody's seat or their place on the waiting list, and they cannot answer for this date again until it is undone. Only the organiser may do this. */
+  /**
+   * RemoveAttendee removes a user from a date's attendees or waitlist. Only the organizer can call it. The
+   * user cannot RSVP to that date again until the organizer calls it with `undo`.
+   */
   'Meetups.RemoveAttendee': [RemoveAttendeeRequest, RemoveAttendeeResponse];
-  /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
+  /**
+   * CheckIn marks an attendee who has a seat as arrived. Only the organizer can call it, from 12 hours
+   * before the date starts until it ends.
+   */
   'Meetups.CheckIn': [CheckInRequest, CheckInResponse];
-  /** Download returns dates of a meetup as an iCalendar file. It is a copy: to follow changes, use Calendars. */
+  /**
+   * Download returns a meetup's dates as an iCalendar file (RFC 5545). The file is a snapshot; use
+   * Calendars for a feed that stays up to date.
+   */
   'Meetups.Download': [DownloadMeetupRequest, DownloadMeetupResponse];
-  /** Open gives the caller a calendar. If they had this one, it gets a new address, and the old one ends. */
+  /**
+   * Open creates a calendar feed. Call List to get its URL. If the feed already exists, it gets a
+   * new URL and the old one stops working.
+   */
   'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
-  /** List returns the caller's calendars. */
+  /** List returns the caller's calendar feeds. */
   'Calendars.List': [ListCalendarsRequest, ListCalendarsResponse];
-  /** Close ends a calendar. */
+  /** Close deletes one of the caller's calendar feeds, so that its URL stops working. */
   'Calendars.Close': [CloseCalendarRequest, CloseCalendarResponse];
   /**
    * Find returns the items that match all filters in the request, roughly ordered from most to fewest
@@ -523,676 +604,1059 @@ export interface Methods {
   /** GetPage returns the tags and district under which the caller's page is listed. */
   'Discovery.GetPage': [GetListedPageRequest, GetListedPageResponse];
   /**
-   * Report says the words that the caller's phone has kept in one part of a day. The reply is the same whether
-   * somebody else has said them or not. It does no harm to say a word again.
+   * Report submits the tokens that the caller's phone collected during one six-hour period. It is
+   * idempotent, and the response does not reveal whether any token matched.
+   *
+   * It fails with `too_many_encounter_reports` above `encounter_words` tokens per period, and with
+   * `encounter_report_too_late` once `encounter_report_time` has passed since the period ended.
    */
   'Encounters.Report': [ReportMeetingsRequest, ReportMeetingsResponse];
   /**
-   * List returns whom the caller has met. Both must still allow it (SEE_NEARBY). People hear of each other one to six hours
-   * after the part has ended and both have reported, at most once a week, and not if they meet on most days without being friends.
+   * List returns a page of the users that the caller has crossed paths with. Both users must still allow
+   * SEE_NEARBY.
+   *
+   * An encounter appears 1 to 6 hours after its period has ended and both phones have reported it, and
+   * expires after `encounter_ttl`. The same two users get at most one encounter per week. Users who meet
+   * on more than 3 days a week get none unless they are friends.
    */
   'Encounters.List': [ListEncountersRequest, ListEncountersResponse];
   /**
-   * Wave says that the caller would like to talk. The other person only hears of it if they wave, too. Then each can write
-   * to the other without a request.
+   * Wave records that the caller would like to chat with a user from List. That user finds out only if
+   * they also wave. After a mutual wave, the two can message each other without a message request. Wave is
+   * idempotent, and fails with `encounter_not_found` if the user is not in the caller's list.
    */
   'Encounters.Wave': [WaveRequest, WaveResponse];
-  /** Forget takes an encounter from the lists of both. */
+  /**
+   * Forget removes one of the caller's encounters from both users' lists. It has no effect if the
+   * encounter does not exist.
+   */
   'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
   /**
    * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
    * has muted or hidden. New posts do not shift later pages.
    */
   'Feed.List': [ListFeedRequest, ListFeedResponse];
-  /** Begin begins an upload, as POST /v1/uploads does. Send the bytes with PATCH /v1/uploads/<ref>. */
+  /**
+   * Begin starts a resumable upload and returns the file's ref. It is equivalent to POST /v1/uploads. Send
+   * the content with PATCH /v1/uploads/<ref>. The file is deleted unless it is completed and used within
+   * `upload_ttl`.
+   *
+   * It fails with `file_too_large` above `max_file_bytes`, with `file_quota_exceeded` above
+   * `file_quota_bytes`, and with `too_many_uploads` above `max_uploads`.
+   */
   'Files.Begin': [BeginFileRequest, BeginFileResponse];
-  /** List returns the caller's own files, the latest first, and how much space they have. */
+  /**
+   * List returns a page of the caller's files, newest first, along with the caller's storage usage and
+   * limits.
+   */
   'Files.List': [ListFilesRequest, ListFilesResponse];
-  /** Delete deletes a file of the caller, or ends its upload. Messages that carry it stay, without it. */
+  /**
+   * Delete deletes one of the caller's files or cancels its upload. Messages that contain the file remain,
+   * but the file can no longer be downloaded. It fails with `file_is_profile_photo` if the file is the
+   * caller's avatar.
+   */
   'Files.Delete': [DeleteFileRequest, DeleteFileResponse];
   /**
-   * Link returns an address at which a file can be fetched without a token, for players and for
-   * downloads. It works for an hour at most, while the caller's token is valid and they may fetch the file.
-   * The tenant can fetch only what was reported, and the covers of tribes.
+   * Link returns a temporary URL that downloads a file without an access token, for use in media players
+   * and browser downloads. The URL expires after an hour, or sooner if the caller's token expires or the
+   * caller loses access to the file. A server key can access only reported files and tribe covers.
    */
   'Files.Link': [LinkFileRequest, LinkFileResponse];
-  /** Shared returns the messages of a conversation that carry files, the latest first. */
+  /**
+   * Shared returns a page of a conversation's messages that have attachments, newest first. It includes
+   * only messages that the caller can read, and omits view-once images.
+   */
   'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
-  /** Open opens an image that each recipient can see only once. This device can then fetch it for a minute. */
+  /**
+   * Open opens a view-once image, after which the calling device can download it for one minute. Each
+   * recipient can do this once, within `view_once_ttl`, and the sender is not notified. Later calls fail
+   * with `view_once_expired`. The sender and members who joined later get `not_view_once_recipient`.
+   */
   'Files.Open': [OpenOnceRequest, OpenOnceResponse];
-  /** Openable says whether the caller can still open such an image. */
+  /** Openable reports whether the caller can still open a view-once image, without opening it. */
   'Files.Openable': [OpenableRequest, OpenableResponse];
   /**
-   * Rules returns how somebody can become a friend of a person: of the caller, or of somebody
-   * else, before they are asked.
+   * Rules returns how a user handles friend requests, and any questions that the sender must answer. Any
+   * user may call it, typically before SendRequest.
    */
   'Friends.Rules': [FriendRulesRequest, FriendRulesResponse];
   /**
-   * SetRules chooses how others can become friends of the caller. It replaces everything that was
-   * chosen before, and deletes all questions and answers.
+   * SetRules sets how the caller handles friend requests. It replaces the previous rule and questions, and
+   * deletes the answers in pending requests. For users under 16, AT_ONCE and ANSWER fail with
+   * `friend_approval_required`.
    */
   'Friends.SetRules': [SetFriendRulesRequest, SetFriendRulesResponse];
-  /** SendRequest sends a request to somebody. If they have sent one to the caller, it is accepted instead. */
+  /**
+   * SendRequest sends a friend request to a user. If that user has already sent one to the caller, it
+   * accepts their request instead. It does nothing if the two are friends or the caller's request is still
+   * pending.
+   *
+   * It fails with `friend_requests_disabled` if the user accepts no requests, with
+   * `friend_answers_required` if the number of answers is wrong, and with `too_many_friend_requests` after
+   * `max_friend_requests` in 24 hours.
+   */
   'Friends.SendRequest': [SendFriendRequest, SendFriendResponse];
-  /** Accept accepts a person's request, which makes them and the caller friends. */
+  /**
+   * Accept accepts a friend request sent to the caller. It fails with `request_not_found` if the request
+   * was canceled or has expired, and with `too_many_friends` if the caller has reached `max_friends`.
+   */
   'Friends.Accept': [AcceptFriendRequest, AcceptFriendResponse];
-  /** Decline deletes a request. Until it would have ended, the same person cannot send another. */
+  /**
+   * Decline declines a friend request without notifying the sender. New requests from the same sender are
+   * not delivered until the declined one would have expired.
+   */
   'Friends.Decline': [DeclineFriendRequest, DeclineFriendResponse];
-  /** Withdraw takes back a request of the caller. */
+  /** Withdraw cancels a friend request that the caller sent. It does nothing if there is no such request. */
   'Friends.Withdraw': [WithdrawFriendRequest, WithdrawFriendResponse];
-  /** Remove ends a friendship for both. */
+  /** Remove ends a friendship for both users. It does nothing if they are not friends. */
   'Friends.Remove': [RemoveFriendRequest, RemoveFriendResponse];
   /**
-   * Tag gives a friend a star and tags, which replace those that they had. Only the caller sees
-   * them, and they end with the friendship. Contacts.Save gives a friend another name.
+   * Tag replaces a friend's star and tags. They are visible only to the caller, and are deleted when the
+   * friendship ends. To give a friend a nickname, use Contacts.Save.
    */
   'Friends.Tag': [TagFriendRequest, TagFriendResponse];
   /** List returns a page of the caller's friends. */
   'Friends.List': [ListFriendsRequest, ListFriendsResponse];
-  /** Requests lists the requests that the caller has received and sent. */
+  /** Requests returns a page of the caller's pending friend requests, both received and sent. */
   'Friends.Requests': [ListFriendRequestsRequest, ListFriendRequestsResponse];
-  /** Create creates a group, whose owner is the caller. */
+  /**
+   * Create creates a group owned by the caller, and optionally invites its first members. Any user can
+   * call it.
+   */
   'Groups.Create': [CreateGroupRequest, CreateGroupResponse];
-  /** Get returns the name and the settings of a group or a channel. */
+  /**
+   * Get returns a conversation's name and settings, and the caller's rights in it. Non-members get a
+   * preview if they can join or request to join, and `conversation_not_found` otherwise.
+   */
   'Groups.Get': [GetGroupRequest, GetGroupResponse];
-  /** Members lists the members of the conversation. */
+  /** Members returns a page of a conversation's members. The caller must be a member. */
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
   /**
-   * Invite adds people to the conversation, or sends them an invitation: each of them decides who
-   * may add them, and whoever was a member before is only invited, like somebody whom the caller has added
-   * to many others that day. The caller needs the role in the permission `invite`.
+   * Invite adds users to a conversation or sends them invitations. It requires the INVITE right.
+   *
+   * A user receives an invitation instead of being added if their privacy settings do not let the caller
+   * add them, if they are a former member, or if adding them would exceed `max_added_per_day`. Invitations
+   * expire after `invitation_window`. Clients should handle `too_many_members` and
+   * `daily_invitation_limit_reached`.
    */
   'Groups.Invite': [InviteRequest, InviteResponse];
   /**
-   * InviteAll invites the members of another conversation. Being in one of more than max_acquainted members
-   * gives no right to add anybody, so these get invitations, of which max_invitations_per_day can be sent.
+   * InviteAll invites one page of the members of another conversation, following the rules of Invite.
+   * Sharing a conversation with more than `max_acquainted` members does not entitle the caller to add them
+   * directly, so they usually receive invitations, which count toward `max_invitations_per_day`.
    */
   'Groups.InviteAll': [InviteAllRequest, InviteAllResponse];
-  /** Join makes the caller a member of a group or a channel that is open, has invited them, or whose link they have. */
+  /**
+   * Join adds the caller to a conversation. The conversation must be open, or the caller must have an
+   * invitation or an invite link. It does nothing if the caller is already a member.
+   *
+   * If it fails with `approval_required`, call AskToJoin. Clients should also handle
+   * `invite_link_invalid`, `banned_from_conversation` and `banned_from_conversation_until`.
+   */
   'Groups.Join': [JoinRequest, JoinResponse];
   /**
-   * AddedBy lists the groups and channels of the caller to which a person has added them without
-   * asking. Offer to leave these when the caller blocks that person.
+   * AddedBy lists the caller's groups and channels to which a given user added them without an invitation.
+   * When the caller blocks that user, clients should offer to leave these conversations.
    */
   'Groups.AddedBy': [AddedByRequest, AddedByResponse];
   /**
-   * Invitations lists the invitations that the caller has received. They accept one with Join,
-   * and can see the conversation with Get before.
+   * Invitations lists the caller's pending invitations. Use Get to preview a conversation, Join to accept
+   * and Decline to decline.
    */
   'Groups.Invitations': [InvitationsRequest, InvitationsResponse];
   /**
-   * Decline ends an invitation. Nobody is told, and those who sent it cannot repeat it before it
-   * would have ended.
+   * Decline declines the caller's invitation to a conversation. The senders are not notified, and cannot
+   * invite the caller there again until the original invitation expires.
    */
   'Groups.Decline': [DeclineInvitationRequest, DeclineInvitationResponse];
   /**
-   * Leave ends the caller's membership. If they are the owner, the admin who came first takes their
-   * place, or else a member. A channel needs such an admin. Somebody who was only added and has never
-   * written inherits no channel or open group, and another group only if there is no other heir.
-   * Nobody inherits who has blocked the caller, or whoever has added them.
+   * Leave removes the caller from a conversation.
+   *
+   * If the caller is the owner, ownership passes to the admin who joined first or, except in a channel, to
+   * a regular member. Members who were added and have never written are chosen last, and never in a
+   * channel or an open group. Members who have blocked the caller are skipped, as are non-admins who have
+   * blocked the user who added them. If no remaining member qualifies, Leave fails with
+   * `owner_cannot_leave`.
    */
   'Groups.Leave': [LeaveRequest, LeaveResponse];
   /**
-   * Remove removes a member and bans them. The caller needs BAN, and must outrank
-   * them. It also ends an invitation, or a request to join.
+   * Remove removes a user from a conversation and bans them. It requires the BAN right, and the caller
+   * must outrank the user. It also cancels the user's pending invitation or join request.
    */
   'Groups.Remove': [RemoveRequest, RemoveResponse];
-  /**
-   * Bans lists the people whom an admin has removed. They cannot join again. The caller needs
-   * BAN.
-   */
+  /** Bans lists the users who are banned from a conversation. It requires the BAN right. */
   'Groups.Bans': [BansRequest, BansResponse];
-  /** Unban allows a removed person to join again. The caller needs BAN. */
+  /**
+   * Unban lifts a user's ban so that they can join again. It requires the BAN right, and does nothing if
+   * the user is not banned.
+   */
   'Groups.Unban': [UnbanRequest, UnbanResponse];
   /**
-   * SetRole changes the role of a member. Only the owner may do this. If they make somebody else
-   * the owner, they become an admin, or a member if there is no room for another admin. In a channel or
-   * an open group, somebody who was only added and has never written gets a role only from somebody who could add them.
-   * Nobody gets a higher role from somebody whom they have blocked. Whoever has blocked the person who added them
-   * gets one only from somebody who could add them. An admin can step down.
+   * SetRole changes a member's rank to MEMBER, ADMIN or OWNER. Only the owner can call it, except that
+   * admins can demote themselves. After transferring ownership, the caller becomes an admin, or a member
+   * if `max_admins` has been reached.
+   *
+   * A promotion fails with `role_not_assignable` if the member has blocked the caller. In two cases, the
+   * member's privacy settings must also allow the caller to add them to groups:
+   * - The member was added to a channel or an open group, and has never written in it.
+   * - The member has blocked the user who added them.
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
-  /** Change changes the name, the announcement or the rules of a group. */
+  /**
+   * Change updates a conversation's name, announcement or settings, and sends GroupChanged. It requires
+   * CHANGE_INFO for the name and announcement, and CHANGE_SETTINGS for the other fields.
+   */
   'Groups.Change': [ChangeGroupRequest, ChangeGroupResponse];
-  /** Dissolve ends the conversation. Only the owner may do this. */
+  /** Dissolve permanently closes a conversation and removes all its members. Only the owner can call it. */
   'Groups.Dissolve': [DissolveRequest, DissolveResponse];
-  /** GetMembers returns up to ten members with their attributes. It leaves out whoever is no member, or is hidden from the caller. */
+  /**
+   * GetMembers returns up to 10 members by user ID, with their attributes. It omits users who are not
+   * members or are hidden from the caller. The caller must be a member.
+   */
   'Groups.GetMembers': [GetGroupMembersRequest, GetGroupMembersResponse];
   /**
-   * CreateRole creates a custom role. The caller needs MANAGE_ROLES and every right that the role allows or denies, as
-   * for all that is done with a role. To mute all but a few, set the permission `send` to ADMIN and give them a role that allows SEND.
+   * CreateRole creates a custom role. A conversation can have up to 50. Managing a role requires
+   * MANAGE_ROLES and every right that the role allows or denies. It fails with `role_name_taken` if the
+   * name is in use.
+   *
+   * For example, to let only selected members write, set the `send` permission to ADMIN and give those
+   * members a role that allows SEND.
    */
   'Groups.CreateRole': [CreateCustomRoleRequest, CreateCustomRoleResponse];
-  /** ChangeRole changes a custom role for all who have it. The caller must outrank each of them. */
+  /**
+   * ChangeRole updates a custom role. It requires MANAGE_ROLES, and the caller must outrank every member
+   * who has the role. A role that has already been assigned cannot be turned into a moderator role
+   * (`role_already_assigned`).
+   */
   'Groups.ChangeRole': [ChangeCustomRoleRequest, ChangeCustomRoleResponse];
-  /** DeleteRole deletes a custom role. The caller must outrank all who have it. */
+  /**
+   * DeleteRole deletes a custom role. It requires MANAGE_ROLES, and the caller must outrank every member
+   * who has the role.
+   */
   'Groups.DeleteRole': [DeleteCustomRoleRequest, DeleteCustomRoleResponse];
   /**
-   * AssignRoles gives custom roles to a member whom the caller outranks, and takes others from them. A role that allows
-   * something is given with the same care as in SetRole. What a role denies still holds when they leave and come back.
-   * Everybody can give up their own roles; what these deny still holds.
+   * AssignRoles adds and removes a member's custom roles. It requires MANAGE_ROLES, and the caller must
+   * outrank the member. Assigning a role that allows any right follows the promotion rules of SetRole
+   * (`role_not_assignable`).
+   *
+   * Members can always remove their own roles. However, the rights that a role denies stay denied if the
+   * member removes it themselves, or leaves and rejoins.
    */
   'Groups.AssignRoles': [AssignRolesRequest, AssignRolesResponse];
-  /** SetTitle gives a title to the caller or to a member whom they outrank. It needs MANAGE_ROLES, except to drop one's own. */
+  /**
+   * SetTitle sets the title of the caller or of a member they outrank. It requires MANAGE_ROLES, except
+   * that members can always clear their own title.
+   */
   'Groups.SetTitle': [SetMemberTitleRequest, SetMemberTitleResponse];
-  /** SetAttributes changes the attributes of the caller or, with MANAGE_ROLES, of a member whom they outrank. */
+  /**
+   * SetAttributes updates a member's custom key-value attributes. Members can update their own. To update
+   * another member's, the caller needs MANAGE_ROLES and must outrank them. Each member can have up to 64
+   * attributes, totaling 4 KiB.
+   */
   'Groups.SetAttributes': [SetMemberAttributesRequest, SetMemberAttributesResponse];
   /**
-   * Restrict takes rights from a current or former member whom the caller outranks, for a time or for ever. The
-   * caller needs RESTRICT, and every right that they give back. Nobody but the member and the moderators learns of it.
+   * Restrict denies rights to a current or former member, temporarily or permanently. It requires the
+   * RESTRICT right, and the caller must outrank the member. To restore a right, the caller must have that
+   * right. Only the member and moderators can see a restriction.
    */
   'Groups.Restrict': [RestrictMemberRequest, RestrictMemberResponse];
   /**
-   * AskToJoin asks the moderators to let the caller in, where the join rule is BY_REQUEST or with a link that needs
-   * approval. A second call replaces the text. Whoever was declined can ask again after a day.
+   * AskToJoin sends a join request to a conversation's moderators. Use it when the join rule is BY_REQUEST
+   * or the invite link requires approval. Calling it again replaces the request's text.
+   *
+   * Requests expire after 30 days, and a user can have up to 20 pending (`too_many_own_join_requests`).
+   * After a request is declined, the user must wait 24 hours to ask again (`join_request_declined`).
    */
   'Groups.AskToJoin': [AskToJoinRequest, AskToJoinResponse];
-  /** WithdrawRequest ends the caller's request to join. */
+  /** WithdrawRequest cancels the caller's pending join request. */
   'Groups.WithdrawRequest': [WithdrawJoinRequestRequest, WithdrawJoinRequestResponse];
-  /** Requests lists the open requests to join. The caller needs APPROVE. */
+  /** Requests lists a conversation's pending join requests. It requires the APPROVE right. */
   'Groups.Requests': [ListJoinRequestsRequest, ListJoinRequestsResponse];
-  /** Decide approves or declines a request to join. The caller needs APPROVE. Remove also declines one, with a ban. */
+  /**
+   * Decide approves or declines a join request. It requires the APPROVE right, and fails with
+   * `join_request_not_found` if the request is no longer pending. To decline a request and ban the user,
+   * call Remove instead.
+   */
   'Groups.Decide': [DecideJoinRequestRequest, DecideJoinRequestResponse];
-  /** OwnRequests lists the conversations that the caller has asked to join, and that have not decided. */
+  /** OwnRequests lists the conversations in which the caller has a pending join request. */
   'Groups.OwnRequests': [OwnJoinRequestsRequest, OwnJoinRequestsResponse];
   /**
-   * CreateLink makes a link with which anybody who is not banned can join. The caller needs INVITE. The link ends when
-   * they leave or lose that right.
+   * CreateLink creates an invite link that lets any user join unless they are banned. It requires the
+   * INVITE right. The link stops working when its creator leaves or loses that right. A conversation can
+   * have up to 200 links, and a member without APPROVE up to 5 (`too_many_own_invite_links`).
    */
   'Groups.CreateLink': [CreateInviteLinkRequest, CreateInviteLinkResponse];
-  /** Links lists the links of the caller or, with APPROVE, of everybody. */
+  /**
+   * Links lists the caller's unexpired invite links. Callers with the APPROVE right see all members'
+   * links.
+   */
   'Groups.Links': [ListInviteLinksRequest, ListInviteLinksResponse];
-  /** RevokeLink ends a link of the caller or, with APPROVE, of anybody. */
+  /** RevokeLink revokes an invite link. Revoking another member's link requires the APPROVE right. */
   'Groups.RevokeLink': [RevokeInviteLinkRequest, RevokeInviteLinkResponse];
-  /** AdminLog lists what has happened in the last 48 hours, as far as the caller could have seen it. They need SEE_LOG. */
+  /**
+   * AdminLog lists a conversation's administrative actions from the last 48 hours, newest first. It
+   * requires the SEE_LOG right, and covers only the history that is visible to the caller.
+   */
   'Groups.AdminLog': [AdminLogRequest, AdminLogResponse];
   /**
-   * Invite returns the code for the caller's guardian. A minor has one at a time. It ends when it is used, after three days, when
-   * they ask for a new one, when they block somebody, and when one of their devices is signed out.
+   * Invite returns a single-use code for the caller to give to their guardian. Repeated calls return the
+   * same code unless `renew` is set. The code expires after 3 days, or earlier if the caller blocks a user
+   * or one of their devices is signed out. It fails with `guardian_not_required` if the caller does not
+   * need a guardian.
    */
   'Guardians.Invite': [InviteGuardianRequest, InviteGuardianResponse];
-  /** Show returns who has made a code. */
+  /**
+   * Show returns the minor who created a code. Any user who has the code may call it. It fails with
+   * `guardian_code_invalid` if the code is unknown, used or expired.
+   */
   'Guardians.Show': [ShowGuardianCodeRequest, ShowGuardianCodeResponse];
   /**
-   * Accept makes the caller the guardian of the minor who has made the code. The caller must be
-   * known as an adult, and their account must not be used on a device of the minor.
+   * Accept makes the caller the guardian of the minor who created the code, replacing any previous
+   * guardian. The caller must have declared an adult age (`guardian_must_be_adult`), and must not share a
+   * device with the minor (`guardian_device_shared`). A guardian can be responsible for up to 20 minors.
    */
   'Guardians.Accept': [AcceptGuardianRequest, AcceptGuardianResponse];
-  /** List returns who is the caller's guardian, and whose guardian the caller is. */
+  /** List returns the caller's guardian and the minors for whom the caller is the guardian. */
   'Guardians.List': [ListGuardiansRequest, ListGuardiansResponse];
   /**
-   * Allow replaces the purposes for which a minor's data may be used. Other consents of the minor
-   * end at once.
+   * Allow replaces the purposes that a minor may consent to, and withdraws the minor's consent to all
+   * others. Only the minor's guardian may call it.
    */
   'Guardians.Allow': [AllowWardRequest, AllowWardResponse];
   /**
-   * Withdraw ends the guardianship of the caller for a minor, who then needs another guardian
-   * before they can use the server again.
+   * Withdraw ends the caller's guardianship of a minor. The minor cannot use the server until they have a
+   * new guardian.
    */
   'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
   /**
-   * Start sends the message. It needs the caller's consent to the purpose "live_location" (Consents.Give), and ends
-   * the live location that they had in this conversation. It is for direct conversations and for groups of up to
-   * 200 members.
+   * Start posts a live location message and ends the caller's previous live location in the conversation.
+   * It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
+   * send messages.
+   *
+   * It fails with `live_location_consent_required` until the caller consents to the purpose
+   * "live_location" (Consents.Give). A user can share in 10 conversations at once
+   * (`too_many_live_locations`), and a conversation can have 20 live locations
+   * (`too_many_live_locations_in_chat`).
    */
   'Live.Start': [StartLiveRequest, StartLiveResponse];
   /**
-   * Move says where the caller is. Only the device that has called Start may. Call it when 10 s have passed and they
-   * have moved by 10 m, or else after 60 s. A call within 5 s of the last one is answered, but has no effect.
+   * Move updates the caller's position and sends LiveMoved. Call it every 10 seconds if the user has moved
+   * at least 10 meters, and every 60 seconds otherwise. A call within 5 seconds of the previous one
+   * succeeds but has no effect.
+   *
+   * Only the device that called Start may call it (`location_on_other_device`). Stop sending updates when
+   * it fails with `live_location_ended`.
    */
   'Live.Move': [MoveLiveRequest, MoveLiveResponse];
-  /** Stop ends the caller's live location, from any of their devices. */
+  /**
+   * Stop ends the caller's live location. Any of the caller's devices may call it, and it succeeds even if
+   * sharing has already ended.
+   */
   'Live.Stop': [StopLiveRequest, StopLiveResponse];
   /**
-   * List returns the live locations of a conversation. A message that is not among them has ended. Signals may be
-   * lost, so call it after each connection, and each minute while a live location is on the screen.
+   * List returns a conversation's active live locations. The caller must be a member. Treat any live
+   * location that is not listed as ended. Signals can be lost, so call List after every reconnect, and
+   * once a minute while a live location is on screen.
    */
   'Live.List': [ListLiveRequest, ListLiveResponse];
-  /** Own returns where the caller shares a live location. */
+  /** Own lists the conversations in which the caller is sharing a live location. */
   'Live.Own': [OwnLiveRequest, OwnLiveResponse];
   /**
-   * SetDiscreet decides whether the caller is discreet in a conversation. The others then see
-   * neither what the caller has read there nor that the caller is typing, and the caller does not
-   * see it of them. Nobody else learns of this setting. It applies even if the caller's read
-   * receipts are on (Receipts.SetSharing).
+   * SetDiscreet turns the caller's discreet mode on or off in a conversation. A discreet member neither
+   * sends nor sees read receipts and typing indicators there, regardless of Receipts.SetSharing. Any
+   * member can call it, and other members are not notified.
    */
   'Modes.SetDiscreet': [SetDiscreetRequest, SetDiscreetResponse];
   /**
-   * SetProtected decides whether a conversation is protected. The server then refuses to forward
-   * its messages. Copies that were made before stay. In a group or a channel, the caller needs the right CHANGE_SETTINGS.
-   * A direct conversation is protected while at least one of the two people wants it, and each of
-   * them can only take back their own wish. It does not bind somebody who has not answered yet, or who
-   * had blocked the caller before.
+   * SetProtected turns content protection on or off, and emits ProtectionChanged. Messages in a protected
+   * conversation cannot be forwarded, but existing copies are kept. In a group or channel, the caller
+   * needs the CHANGE_SETTINGS right.
+   *
+   * In a direct conversation, each user has their own setting, and protection applies while either is on.
+   * The caller's setting does not affect a peer who has not replied yet or had already blocked the caller.
    */
   'Modes.SetProtected': [SetProtectedRequest, SetProtectedResponse];
   /**
-   * Set replaces the caller's tags. It needs their consent to the purpose "interests" (Consents.Give), unless there are
-   * none. They can add only so many in a day, because each is a guess at those of others.
+   * Set replaces the caller's tags. Unless the list is empty, the caller must be an adult who has
+   * consented to the purpose "interests" (`interests_consent_required`). To limit guessing, a user can add
+   * only `interests_per_day` tags per day (`interests_daily_limit`).
    */
   'Interests.Set': [SetInterestsRequest, SetInterestsResponse];
   /**
-   * Pause turns matching off, or on again. While it is off the caller's list has the nearest first, and their tags
-   * are kept and used for nobody.
+   * Pause turns interest matching off or back on. While it is paused, the caller's tags are kept but not
+   * used, and the caller's Nearby.Find results are sorted by distance.
    */
   'Interests.Pause': [PauseInterestsRequest, PauseInterestsResponse];
-  /** Get returns the caller's own tags. */
+  /** Get returns the caller's tags and whether matching is paused. */
   'Interests.Get': [GetInterestsRequest, GetInterestsResponse];
   /**
-   * Show makes the caller visible at once, and for some time. It needs their consent to the purpose "nearby"
-   * (Consents.Give), and is not for minors. Call it only when they ask for it: an app that called it at a border
-   * would tell the minute.
+   * Show makes the caller visible to nearby users, immediately and for a limited time. Call it only at the
+   * user's request; calling it automatically on entering a cell would reveal when the user crossed the
+   * border.
+   *
+   * The caller must be an adult (`nearby_adults_only`) who has consented to the purpose "nearby"
+   * (`nearby_consent_required`). Calls that set a cell are limited by `nearby_shows_per_day`
+   * (`nearby_daily_limit`).
    */
   'Nearby.Show': [ShowNearbyRequest, ShowNearbyResponse];
   /**
-   * Move says that the caller is in another cell. Others see that at the caller's next tick. Ticks are 15 minutes
-   * apart between the smallest areas, and up to two hours for districts. Only the device that has called Show may.
+   * Move reports that the caller is in a new cell. Other users see the change at the caller's next
+   * scheduled update, which runs every 15 minutes for the smallest areas and up to every 2 hours for
+   * districts.
+   *
+   * Only the device that called Show may call it (`location_on_other_device`). It fails with
+   * `nearby_sharing_ended` if the caller is not visible.
    */
   'Nearby.Move': [MoveNearbyRequest, MoveNearbyResponse];
-  /** Hide ends it. From its reply on the caller is in nobody's list. */
+  /**
+   * Hide immediately removes the caller from all nearby results. It has no effect if the caller is already
+   * hidden.
+   */
   'Nearby.Hide': [HideNearbyRequest, HideNearbyResponse];
-  /** State says whether the caller is shown, and where. */
+  /** State reports whether the caller is visible to nearby users, and in which area. */
   'Nearby.State': [NearbyStateRequest, NearbyStateResponse];
   /**
-   * Find lists people around the area in which the caller is shown. Both must be shown, and both must allow it
-   * (SEE_NEARBY). The list has an end, so in a crowd the caller can be in that of somebody who is not in theirs.
+   * Find returns a page of the visible users around the caller's area. The caller must also be visible
+   * (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
+   * `nearby_people`, so in a crowded area one user may see another without being seen.
    */
   'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
-  /** Open returns the caller's own page, and creates it if it does not exist. */
+  /** Open returns the ID of the caller's page, creating the page if necessary. */
   'Pages.Open': [OpenPageRequest, OpenPageResponse];
-  /** Get returns what the caller is to a person's page. */
+  /** Get reports whether the caller follows a user or has requested to. */
   'Pages.Get': [GetPageRequest, GetPageResponse];
   /**
-   * Follow lets the caller read a person's page, or sends the person a request. Whoever was removed
-   * from a page always has to ask. Requests count against max_requests_per_day.
+   * Follow makes the caller a follower of a user, or sends a follow request if the user's privacy settings
+   * require approval. A removed follower always needs approval. It does nothing if the caller already
+   * follows the user.
+   *
+   * Requests count toward `max_requests_per_day` (`daily_follow_request_limit_reached`). It fails with
+   * `cannot_follow_blocked_user` if the caller has blocked the user.
    */
   'Pages.Follow': [FollowRequest, FollowResponse];
-  /** Unfollow ends that, or withdraws the request. */
+  /** Unfollow stops following a user, or cancels the caller's follow request. It is idempotent. */
   'Pages.Unfollow': [UnfollowRequest, UnfollowResponse];
-  /** Requests lists the people who have asked to follow the caller. */
+  /** Requests lists the pending requests to follow the caller. */
   'Pages.Requests': [ListFollowRequestsRequest, ListFollowRequestsResponse];
-  /** Accept lets somebody follow the caller who has asked for it. */
+  /**
+   * Accept approves a request to follow the caller. It fails with `request_not_found` if the request is no
+   * longer pending.
+   */
   'Pages.Accept': [AcceptFollowerRequest, AcceptFollowerResponse];
-  /** Decline deletes a request. Another one of the same person does not arrive. */
+  /**
+   * Decline declines a request to follow the caller, without notifying the sender. Later requests from
+   * that user are silently dropped.
+   */
   'Pages.Decline': [DeclineFollowerRequest, DeclineFollowerResponse];
-  /** Remove removes a follower of the caller. Their devices remove the page from their dialogs. */
+  /** Remove removes one of the caller's followers. The page disappears from that user's chat list. */
   'Pages.Remove': [RemoveFollowerRequest, RemoveFollowerResponse];
   /**
-   * Followers lists who follows a person, if the caller may see it (see the act SEE_FOLLOWS). Others
-   * than that person get only followers who allow it, too, so a page can be short or empty.
+   * Followers lists a user's followers. It fails with `follows_hidden` unless the user's SEE_FOLLOWS
+   * privacy setting allows the caller. In another user's list, followers who hide their own follows are
+   * omitted, so a page of results can be short or empty.
    */
   'Pages.Followers': [ListFollowersRequest, ListFollowersResponse];
-  /** Followed lists whom a person follows, by the same rules as Followers. */
+  /** Followed lists the users that a user follows. The privacy rules of Followers apply. */
   'Pages.Followed': [ListFollowedRequest, ListFollowedResponse];
-  /** Pin pins a message. The caller needs the role in the conversation's permission `pin`. */
+  /**
+   * Pin pins a message and emits Pinned. The caller needs the PIN right, which both users of a direct
+   * conversation have. Pinning a message again has no effect. It fails with `too_many_pins` beyond
+   * `max_pins`.
+   */
   'Pins.Pin': [PinRequest, PinResponse];
-  /** Unpin unpins one message, or all of them. */
+  /** Unpin unpins one message or all messages, and emits Unpinned. The caller needs the PIN right. */
   'Pins.Unpin': [UnpinRequest, UnpinResponse];
-  /** List returns the pinned messages that the caller may see. */
+  /**
+   * List returns the pinned messages that the caller can see, newest message first. Current and former
+   * members can call it.
+   */
   'Pins.List': [ListPinsRequest, ListPinsResponse];
   /**
-   * Put puts an open group or channel on the map, or moves it. Only admins may. The place is the caller's from then on, which
-   * others are not told: it goes when they are no admin any more, or cannot use the map. It also goes when the
-   * conversation is closed or dissolved, and never comes back by itself. A group must have history_hidden
-   * (Groups.Change), and its place goes when that is turned off. Clients should say in a group that it is on the map.
+   * Put adds a group or channel to the map, or moves it. The caller must be an admin. Anyone must be able
+   * to join the conversation (`place_not_open`), and a group must have `history_hidden` set
+   * (`place_history_visible`). The place counts toward the caller's `places_per_person` limit
+   * (`too_many_places`), but other users cannot see who added it.
+   *
+   * The place is removed if any of these conditions stops holding, if the caller loses access to the map,
+   * or if the conversation is dissolved. It is never restored automatically. Clients should show members
+   * that their group is on the map.
    */
   'Places.Put': [PutPlaceRequest, PutPlaceResponse];
-  /** Remove takes a conversation off the map. Every admin may. */
+  /**
+   * Remove takes a conversation off the map. Any admin may call it. It has no effect if the conversation
+   * is not on the map.
+   */
   'Places.Remove': [RemovePlaceRequest, RemovePlaceResponse];
-  /** Get says where a conversation is, to anybody who knows its id. */
+  /** Get returns a conversation's location. It is available to members and to any user who can use the map. */
   'Places.Get': [GetPlaceRequest, GetPlaceResponse];
   /**
-   * Around lists the places of a district, also for somebody who is not shown to people nearby. The caller says no more
-   * about where they are than that. Ask for their district and its neighbours, and sort by distance on the device.
+   * Around returns a page of the places in a district. The caller must be an adult (`places_adults_only`),
+   * but does not need to be visible in Nearby. To find the closest places without revealing an exact
+   * position, query the user's district and its neighbors, then sort by distance on the device.
    */
   'Places.Around': [AroundPlacesRequest, AroundPlacesResponse];
-  /** Own lists the conversations that the caller has put on the map. It is refused if they cannot use the map. */
+  /**
+   * Own lists the conversations that the caller has put on the map. It fails with `places_disabled` or
+   * `places_adults_only` if the caller cannot use the map.
+   */
   'Places.Own': [OwnPlacesRequest, OwnPlacesResponse];
-  /** Create sends a poll. The caller needs the role in the conversation's permission `send`. */
+  /**
+   * Create sends a poll or quiz as a new message. The caller needs the SEND and SEND_POLLS rights. An
+   * anonymous poll in a direct conversation fails with `anonymous_poll_in_direct_chat`.
+   */
   'Polls.Create': [CreatePollRequest, CreatePollResponse];
   /**
-   * Vote replaces the caller's vote. It is refused if the poll is closed, and in a quiz if the
-   * caller has already voted.
+   * Vote casts, changes or retracts the caller's vote, and emits PollVoted. Any member can vote unless the
+   * REACT right is denied to them. It fails with `poll_closed` after the poll closes, and with
+   * `quiz_already_answered` if it would change a quiz answer.
    */
   'Polls.Vote': [PollVoteRequest, PollVoteResponse];
-  /** Close ends the voting. The caller must be its author, or have the right DELETE_MESSAGES. */
+  /**
+   * Close ends voting in a poll and emits PollClosed. The caller must be the poll's author or have the
+   * DELETE_MESSAGES right. Closing a poll again has no effect.
+   */
   'Polls.Close': [ClosePollRequest, ClosePollResponse];
-  /** List returns polls with their results and the caller's own votes. Somebody who is no member gets the public ones. */
+  /**
+   * List returns up to 16 polls with their results and the caller's votes. Non-members receive only polls
+   * that are public posts.
+   */
   'Polls.List': [ListPollsRequest, ListPollsResponse];
   /**
-   * Voters lists who voted for what. It is refused if the poll is anonymous, and for the
-   * subscribers of a channel. In a tribe, a block hides two people from each other.
+   * Voters returns a page of a poll's voters and their choices. The caller must be a member. In a tribe,
+   * it omits users who are hidden from the caller by a block. It fails with `poll_anonymous` for an
+   * anonymous poll, and with `subscribers_hidden` for a channel's subscribers.
    */
   'Polls.Voters': [PollVotersRequest, PollVotersResponse];
-  /** List returns the posts of a tribe or a page that the caller may read, the latest first. */
+  /** List returns the posts in a tribe or on a page that the caller can read, newest first. */
   'Posts.List': [ListPostsRequest, ListPostsResponse];
-  /** OfPerson is List for the page of a person, whose id the caller need not know. */
+  /**
+   * OfPerson lists the posts on a user's page. It works like List, but takes a user ID instead of the
+   * page's ID.
+   */
   'Posts.OfPerson': [PostsOfPersonRequest, ListPostsResponse];
-  /** Get returns a post. If the caller may not read it, the error is the same as if there were none. */
+  /**
+   * Get returns a post. It fails with `post_not_found` if the post does not exist or the caller cannot
+   * read it.
+   */
   'Posts.Get': [GetPostRequest, GetPostResponse];
-  /** Audience says for whom the caller can publish here, and how many people that is. Show it before they publish. */
+  /**
+   * Audience returns the audiences that the caller can choose for a new post, and the size of each.
+   * Clients should show this before the user publishes.
+   */
   'Posts.Audience': [PostAudienceRequest, PostAudienceResponse];
   /**
-   * Change changes who may read a post, which only its author may do, or closes its comments, which moderators may do, too.
-   * What a moderator has closed, only a moderator can open. A post with comments cannot get more readers.
+   * Change updates a post's audience, or turns its comments on or off. Only the author can change the
+   * audience, which cannot be widened once the post has comments. The author and moderators can turn
+   * comments off. If a moderator did so, only a moderator can turn them back on.
    */
   'Posts.Change': [ChangePostRequest, ChangePostResponse];
   /**
-   * View says that the caller has had some posts on their screen. Each reader counts once for a post, whether they are a member
-   * or not. They do not count for their own posts, for those that are not for all members, if their read receipts are off, if
-   * they are discreet here, or if they have blocked the person who added them.
+   * View records that the caller has seen up to 20 posts. Each user, member or not, is counted once per
+   * post.
+   *
+   * Views of the caller's own posts and of posts with a restricted audience are not counted. Nothing is
+   * counted if the caller has turned off read receipts, globally or for this conversation, or has blocked
+   * the user who added them.
    */
   'Posts.View': [ViewPostsRequest, ViewPostsResponse];
-  /** SetStatus sets the status text that others see with the caller's presence. */
+  /**
+   * SetStatus sets the status text that is shown with the caller's presence, and sends StatusChanged to
+   * the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
+   */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
-  /** Get returns the caller's rules for all acts. */
+  /** Get returns the caller's privacy setting for every action. */
   'Privacy.Get': [GetPrivacyRequest, GetPrivacyResponse];
-  /** Set chooses the audience of an act. Exceptions stay. */
+  /**
+   * Set sets the audience for an action, and keeps its exceptions. For users under 16, an audience wider
+   * than CONTACTS fails with `audience_restricted_for_minors`.
+   */
   'Privacy.Set': [SetPrivacyRequest, SetPrivacyResponse];
-  /** SetException allows or refuses an act to single people, whatever its audience is. */
+  /**
+   * SetException allows or denies an action for specific users regardless of its audience, or removes such
+   * exceptions. One call atomically changes up to `max_privacy_changes` users. It fails with
+   * `too_many_privacy_exceptions` if the action would exceed `max_privacy_exceptions`.
+   */
   'Privacy.SetException': [SetPrivacyExceptionRequest, SetPrivacyExceptionResponse];
-  /** Exceptions lists the exceptions for an act. */
+  /** Exceptions returns a page of the caller's exceptions for an action. */
   'Privacy.Exceptions': [PrivacyExceptionsRequest, PrivacyExceptionsResponse];
-  /** Explain says what a person may see and do now, and which rule decides it. */
+  /**
+   * Explain returns which actions the caller's settings allow for a user or audience, and the rule behind
+   * each decision.
+   */
   'Privacy.Explain': [ExplainPrivacyRequest, ExplainPrivacyResponse];
   /**
-   * Block keeps somebody away from the caller. They are not told. What both have said stays
-   * readable for both, until its author changes it: a message that the other person edits afterwards has no
-   * content for the caller.
+   * Block blocks a user without notifying them, and ends any friendship with them. Existing messages stay
+   * readable for both users, but if the blocked user edits a message, its content is hidden from the
+   * caller. It is idempotent, and fails with `too_many_blocked_users` if the caller has reached
+   * `max_blocked`.
    */
   'Privacy.Block': [BlockRequest, BlockResponse];
-  /** Unblock ends the caller's block of a person. */
+  /**
+   * Unblock unblocks a user. It is idempotent, and fails with `too_many_unblocks` after `max_blocked`
+   * unblocks in a day.
+   */
   'Privacy.Unblock': [UnblockRequest, UnblockResponse];
-  /** Blocked lists the people whom the caller has blocked. */
+  /** Blocked returns a page of the users that the caller has blocked. */
   'Privacy.Blocked': [ListBlockedRequest, ListBlockedResponse];
-  /** Change changes the caller's name, image, bio, gender or shown phone number. */
+  /**
+   * Change updates the caller's name, avatar, bio, gender or displayed phone number. A profile must have a
+   * first name (`first_name_required`), and the bio is limited to `max_bio_chars` (`bio_too_long`).
+   */
   'Profiles.Change': [ChangeProfileRequest, ChangeProfileResponse];
   /**
-   * ClaimName gives a username to the caller. It is refused if somebody else has this
-   * username.
+   * ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
+   * Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
+   * letter. It fails with `username_taken` if another user has the username.
    */
   'Profiles.ClaimName': [ClaimNameRequest, ClaimNameResponse];
-  /** DropName gives up a username of the caller. Others can claim it half an hour later. */
+  /**
+   * DropName removes the caller's username. The username stays reserved for the caller for 30 minutes,
+   * after which anyone can claim it.
+   */
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
-  /** Find returns the user who has a username. */
+  /**
+   * Find returns the ID of the user with a username. Any user may call it. It fails with
+   * `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
+   * stranger.
+   */
   'Profiles.Find': [FindNameRequest, FindNameResponse];
-  /** Get returns what the server offers, the caller's settings, and whether the calling device has a token. */
+  /**
+   * Get returns the supported push providers, the caller's notification settings, and whether the calling
+   * device is registered.
+   */
   'Push.Get': [GetPushRequest, GetPushResponse];
   /**
-   * Register stores the token of the calling device, in place of the one that it had. It needs the consent `push`.
-   * The token ends when the device signs in again, is signed out or forgotten, when another device or account registers it, when the
-   * consent is withdrawn, when its provider no longer knows it, and 270 days after it was last registered.
+   * Register stores a push token for the calling device, replacing any previous token. It fails with
+   * `push_consent_required` without consent to the purpose `push`, and with `push_provider_unsupported` if
+   * the provider is not configured.
+   *
+   * The token is deleted when:
+   * - the device signs in again, is signed out or is forgotten
+   * - another device or account registers the same token
+   * - the user withdraws consent
+   * - the provider reports that the token is invalid
+   * - it has not been registered again within `push_token_ttl` (270 days by default)
    */
   'Push.Register': [RegisterPushRequest, RegisterPushResponse];
-  /** Unregister deletes the token of the calling device. */
+  /** Unregister deletes the calling device's push token, if it has one. */
   'Push.Unregister': [UnregisterPushRequest, UnregisterPushResponse];
-  /** SetSettings replaces the caller's settings, for all their devices. Dialogs.SetMuted mutes a single conversation. */
+  /**
+   * SetSettings replaces the caller's notification settings, which apply to all of the caller's devices.
+   * To mute a single conversation, use Dialogs.SetMuted.
+   */
   'Push.SetSettings': [SetPushSettingsRequest, SetPushSettingsResponse];
   /**
-   * SetForeground says that the person is looking at the app on this device, or no longer. An app says it when it
-   * is shown or hidden, and repeats it every 45 seconds while it is shown, also on a device without a token.
+   * SetForeground reports whether the app is in the foreground on this device. Call it whenever the app is
+   * shown or hidden, and every 45 seconds while it is shown, even on a device without a push token.
    *
-   * For a minute after `foreground: true`, pushes to all their devices are held back. The next call drops them, because
-   * the person was there. If none comes, or the person goes offline, they are sent. Each call also takes back the
-   * notifications of messages that the person has read meanwhile from their other devices, except from browsers, which
-   * punish a push that shows nothing. An app removes those of its own device itself.
+   * After `foreground: true`, notifications for all of the user's devices are held for up to a minute. The
+   * next call discards them, since the user was active. If there is no further call, or the user goes
+   * offline, they are delivered.
+   *
+   * Each call also retracts notifications for messages that the user has read from the user's other
+   * devices. Browsers are excluded, because they penalize pushes that display nothing. The app must clear
+   * notifications on the calling device itself.
    */
   'Push.SetForeground': [SetForegroundRequest, SetForegroundResponse];
   /**
-   * SetNotifyAll decides whether the caller is notified of all messages of a large conversation. By default,
-   * only those that mention them are pushed there.
+   * SetNotifyAll sets whether the caller is notified of every message in a large conversation. By default,
+   * large conversations push only mentions. The caller must be a member.
    */
   'Push.SetNotifyAll': [SetNotifyAllRequest, SetNotifyAllResponse];
-  /** GetNotifyAll returns what the caller has chosen with SetNotifyAll. */
+  /** GetNotifyAll returns the caller's SetNotifyAll setting for a conversation. */
   'Push.GetNotifyAll': [GetNotifyAllRequest, GetNotifyAllResponse];
-  /** React sets the caller's reactions to a message. In a tribe there is no event about it. */
+  /**
+   * React replaces the caller's reactions to a message. It emits Reacted, except in a tribe. The caller
+   * needs the REACT right, but any member can remove all of their reactions. Tribe posts and comments
+   * accept only a like (❤️).
+   *
+   * It fails with `too_many_reactions` beyond `max_reactions_by_user`, and with
+   * `too_many_distinct_reactions` beyond `max_reactions_by_message`.
+   */
   'Reactions.React': [ReactRequest, ReactResponse];
-  /** List returns the number of reactions to messages, and the caller's own reactions. */
+  /**
+   * List returns the reaction counts and the caller's own reactions for up to `history_page` messages.
+   * Current and former members can call it.
+   */
   'Reactions.List': [ListReactionsRequest, ListReactionsResponse];
   /**
-   * Actors lists the people who reacted to a message. It is refused for the subscribers of a
-   * channel. In a tribe it is only for the author of the post, and in comments for nobody.
+   * Actors returns a page of the users who reacted to a message. In a channel, only admins can call it
+   * (`subscribers_hidden`), and in a tribe, only the post's author (`post_reactors_hidden`). It is not
+   * available for comments (`comment_reactors_hidden`).
    */
   'Reactions.Actors': [ReactionActorsRequest, ReactionActorsResponse];
   /**
-   * Set makes a reminder of a message that the caller can read, or gives it another time. At that time their devices get
-   * ReminderDue, once, and a push notification.
+   * Set creates or reschedules a reminder for a message that the caller can read. When it is due, the
+   * caller's devices receive one ReminderDue event and a push notification. It fails with
+   * `too_many_reminders` beyond 50 reminders, and with `message_expires_earlier` if the message would be
+   * deleted first.
    */
   'Reminders.Set': [SetReminderRequest, SetReminderResponse];
-  /** Cancel deletes a reminder, before its time or after it. */
+  /**
+   * Cancel deletes one of the caller's reminders, whether pending or due. It succeeds even if the reminder
+   * does not exist.
+   */
   'Reminders.Cancel': [CancelReminderRequest, CancelReminderResponse];
-  /** List returns all reminders of the caller, the earliest first. */
+  /** List returns all of the caller's reminders, earliest first. Due reminders are kept for `reminder_ttl`. */
   'Reminders.List': [ListRemindersRequest, ListRemindersResponse];
-  /** Create creates a room, whose owner is the caller. */
+  /** Create creates a room owned by the caller. Any user may call it. */
   'Rooms.Create': [CreateRoomRequest, CreateRoomResponse];
   /**
-   * Get returns a room to somebody who may enter it, or says why they may not. Signals may be lost, so call it after each
-   * subscription.
+   * Get returns a room's details and the caller's status in it. If the caller may not enter, the error
+   * explains why. Call it after each subscription, because room signals may be lost.
    */
   'Rooms.Get': [GetRoomRequest, GetRoomResponse];
-  /** Change changes the name, the announcement or the rules of a room. Only admins may do this. */
+  /**
+   * Change updates a room's name, announcement, capacity or mute-all setting, and sends RoomChanged. Only
+   * admins and the owner may call it.
+   */
   'Rooms.Change': [ChangeRoomRequest, ChangeRoomResponse];
-  /** Dissolve deletes a room, and ends all subscriptions to it. Only the owner may do this. */
+  /** Dissolve deletes a room and unsubscribes all its occupants. Only the owner may call it. */
   'Rooms.Dissolve': [DissolveRoomRequest, DissolveRoomResponse];
-  /** Own lists the rooms of which the caller is the owner or an admin. */
+  /** Own returns a page of the rooms in which the caller is the owner or an admin. */
   'Rooms.Own': [OwnRoomsRequest, OwnRoomsResponse];
   /**
-   * Send sends a text or a custom message to those who are in the room. The caller has to be there, unless it is a server key.
-   * There is no request id, because that would be stored: a call that is repeated is heard twice. It is refused as exhausted
-   * beyond the policy's speaker_messages_per_minute and room_messages_per_second.
+   * Send sends a text or custom message to a room's occupants. The caller must be in the room
+   * (`not_in_room`) or use a server key. It is not idempotent: a retry delivers the message again. It is
+   * rate limited by `speaker_messages_per_minute` and `room_messages_per_second`.
    */
   'Rooms.Send': [SendToRoomRequest, SendToRoomResponse];
   /**
-   * People lists who is in the room to somebody who is there, in the order in which they came. Those who hide from their
-   * acquaintances that they are online are left out, as are minors for strangers. So a page may be short, or empty.
+   * People returns a page of a room's occupants, in order of arrival. The caller must be in the room.
+   * Users who hide their online status from the caller are omitted, as are minors who do not know the
+   * caller, so a page may be short or empty.
    */
   'Rooms.People': [RoomPeopleRequest, RoomPeopleResponse];
   /**
-   * SetStatus mutes or bans somebody, puts them on the allow-list, offers them to be an admin or the owner, or takes that back.
-   * Only admins may do this, and only the owner where an admin is concerned; admins may step down. Only somebody whom People
-   * shows is asked to be an admin, and only an admin to be the owner. A server key appoints them without asking. Who is banned is out at once.
+   * SetStatus mutes, bans or allowlists a user, offers them a role, or clears their status. A banned user
+   * is removed from the room immediately.
+   *
+   * Admins and the owner may call it. Only the owner can offer roles or change an admin's status, but
+   * admins can step down. ADMIN can be offered only to an occupant whom People lists, and OWNER only to an
+   * admin. The user accepts with AnswerOffer. A server key assigns roles directly, without an offer.
    */
   'Rooms.SetStatus': [SetRoomStatusRequest, SetRoomStatusResponse];
   /**
-   * AnswerOffer accepts or declines the role that the caller was offered. An offer ends when the person's status is set, and when
-   * the room gets another owner. A block between the owner and an admin ends the role of the admin.
+   * AnswerOffer accepts or declines the role offered to the caller. It fails with `room_offer_not_found`
+   * if the caller's status or the room's owner has changed since the offer. An admin loses the role if
+   * they block the owner or the owner blocks them.
    */
   'Rooms.AnswerOffer': [AnswerRoomOfferRequest, AnswerRoomOfferResponse];
-  /** Statuses lists everybody who has a status. Only admins may call it. */
+  /**
+   * Statuses returns a page of the users who have a status in the room, such as a ban or a role. Only
+   * admins and the owner may call it.
+   */
   'Rooms.Statuses': [RoomStatusesRequest, RoomStatusesResponse];
-  /** SetAttribute stores a value for apps, such as the address of a stream. Only admins may do this. A room has at most 100. */
+  /**
+   * SetAttribute sets or deletes an app-defined attribute, such as a stream URL, and sends
+   * RoomAttributeSet. Only admins and the owner may call it. A room can have up to 100 attributes.
+   */
   'Rooms.SetAttribute': [SetRoomAttributeRequest, SetRoomAttributeResponse];
-  /** Attributes lists the attributes in the order of their keys, to somebody who may enter. */
+  /**
+   * Attributes returns a page of a room's attributes, sorted by key. Any user who may enter the room can
+   * call it.
+   */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
-   * Messages finds messages, posts and comments in all of the caller's dialogs, the latest first. Comments stand before
-   * their post. It leaves out requests and hidden dialogs, and in each tribe or page all but the latest 200 threads: use Within for these.
+   * Messages searches the messages, posts and comments in all of the caller's chats, newest first.
+   * Matching comments are listed directly before their post. It fails with `search_query_required` if the
+   * filter has no words, author or kind.
+   *
+   * Message requests and hidden chats are skipped, and at most the 200 newest comment threads of each
+   * tribe or page are searched. Use Within to search the rest.
    */
   'Search.Messages': [SearchMessagesRequest, SearchMessagesResponse];
-  /** Within finds messages in one conversation, posts and their comments in one tribe or page, or comments in one thread, in the order of Messages. */
+  /**
+   * Within searches a single conversation that the caller can read. For a tribe or page, it covers both
+   * posts and comments. Results are ordered as in Messages.
+   */
   'Search.Within': [SearchWithinRequest, SearchMessagesResponse];
   /**
-   * Names finds the caller's contacts, friends and the people with whom they have a direct conversation, and their groups,
-   * channels and tribes. Other people are only found by their whole username.
+   * Names searches the caller's contacts, friends, direct chats, groups, channels and tribes by name. Any
+   * other user is found only by exact username.
    */
   'Search.Names': [SearchNamesRequest, SearchNamesResponse];
-  /** Members finds members of a group, a channel or a tribe by their names, if the caller may list them. */
+  /**
+   * Members searches the members of a group, channel or tribe by name. The caller must be allowed to list
+   * the members.
+   */
   'Search.Members': [SearchMembersRequest, SearchMembersResponse];
   /**
-   * Frequent returns the people and groups to whom the caller writes most. Later messages count more: the weight of one
-   * falls to a third in four weeks. The list is computed from their messages each time, and is stored nowhere.
+   * Frequent returns the users and groups that the caller messages most. Recent messages count more: a
+   * message's weight decays to about a third in 4 weeks. The list is computed on each call and never
+   * stored.
    */
   'Search.Frequent': [FrequentRequest, FrequentResponse];
-  /** SetFrequent turns that list off or on. When it is turned on again, only later messages count. */
+  /**
+   * SetFrequent turns the caller's list of frequent chats on or off. After it is turned back on, only new
+   * messages count.
+   */
   'Search.SetFrequent': [SetFrequentRequest, SetFrequentResponse];
-  /** ForgetFrequent takes one dialog out of that list: only later messages to it count. */
+  /**
+   * ForgetFrequent removes a chat from the caller's list of frequent chats. The chat can reappear if the
+   * caller sends new messages to it.
+   */
   'Search.ForgetFrequent': [ForgetFrequentRequest, ForgetFrequentResponse];
-  /** Methods returns how people can sign in here. It is empty if they cannot. */
+  /**
+   * Methods returns the sign-in methods that a tenant supports. The response is empty if the tenant does
+   * not use the built-in sign-in.
+   */
   'SignIn.Methods': [SignInMethodsRequest, SignInMethodsResponse];
   /**
-   * SendCode sends six digits to an email address or a phone number. The reply does not reveal
-   * whether the recipient has an account. Apps must handle proof_of_work in the reply.
+   * SendCode sends a 6-digit verification code to an email address or phone number. The code is valid for
+   * 5 minutes. The response does not reveal whether the recipient has an account. Clients must handle
+   * `proof_of_work` in the response, and the errors `code_resend_too_soon` and `sign_in_rate_limited`.
    */
   'SignIn.SendCode': [SendCodeRequest, SendCodeResponse];
-  /** UsePasskey returns what navigator.credentials.get needs. */
+  /**
+   * UsePasskey starts a passkey sign-in. Pass the returned options to navigator.credentials.get, and send
+   * the result to Finish.
+   */
   'SignIn.UsePasskey': [UsePasskeyRequest, UsePasskeyResponse];
-  /** UseProvider returns the page of another service, at which the person signs in. */
+  /**
+   * UseProvider starts a sign-in with an OpenID Connect provider. Open the returned URL, and send the URL
+   * that the provider redirects back to as the answer in Finish.
+   */
   'SignIn.UseProvider': [UseProviderRequest, UseProviderResponse];
   /**
-   * UseLink begins to sign in with a QR code. Call Finish every two seconds: it returns the link to
-   * show, until a device that is signed in has approved it.
+   * UseLink starts a QR code sign-in. Poll Finish with the challenge every 2 seconds. Finish returns a
+   * link to display as a QR code until a signed-in device approves it (see Credentials.ShowLink).
    */
   'SignIn.UseLink': [UseLinkRequest, UseLinkResponse];
-  /** Finish checks a proof, and returns tokens or what is still missing. It can be repeated. */
+  /**
+   * Finish verifies a proof, and returns either tokens or the next step, such as a second factor. It is
+   * safe to retry. Common errors are `code_incorrect`, `password_incorrect` and `challenge_expired`.
+   */
   'SignIn.Finish': [FinishSignInRequest, FinishSignInResponse];
   /**
-   * Reset is for somebody who has neither the second password nor its recovery address. All devices
-   * of the account are told, and can stop it for a week.
+   * Reset starts a reset of the second password, for a user who has lost both that password and their
+   * recovery email. It requires the ticket from SecondFactor. All the account's devices are notified, and
+   * can cancel the reset within `second_password_reset` (7 days by default).
    */
   'SignIn.Reset': [ResetSignInRequest, ResetSignInResponse];
   /**
-   * Refresh exchanges a refresh token for new tokens. Each works once. Store the request_id before
-   * the call, and repeat the call with it until there is a reply: any other use of an old refresh
-   * token signs the device out.
+   * Refresh exchanges a single-use refresh token for new tokens. Persist the `request_id` before calling,
+   * and retry with the same ID until you get a response. Any other use of an old refresh token signs the
+   * device out and fails with `refresh_token_reused`.
    */
   'SignIn.Refresh': [RefreshRequest, RefreshResponse];
-  /** List returns the ways in which the caller can sign in. */
+  /** List returns the caller's credentials, pending changes to them, and any sign-ins that need review. */
   'Credentials.List': [ListCredentialsRequest, ListCredentialsResponse];
   /**
-   * Confirm proves again who uses this device: with the second factor if there is one, and otherwise
-   * with any credential.
+   * Confirm re-authenticates the caller, which allows sensitive changes from this device for 10 minutes.
+   * It requires the second factor if two-step verification is on, and otherwise any credential. A device
+   * that is restricted after an unusual sign-in gets `device_not_trusted`.
    */
   'Credentials.Confirm': [ConfirmIdentityRequest, ConfirmIdentityResponse];
   /**
-   * Add adds what a proof proves. An address or a number replaces the earlier one, which is then free.
-   * If that was the anchor, it stays the anchor for a week.
-   * A new number also needs a code for the old one (Confirm with `number`), or it waits for a week, after which the
-   * old one is gone for good.
+   * Add verifies a proof and adds its credential to the caller's account. It requires a recent sign-in or
+   * Confirm, and fails with `credential_in_use` if another account has the credential. A new email address
+   * or phone number replaces the old one. A replaced recovery credential can still recover the account for
+   * `account_reclaim_window`.
+   *
+   * To change the phone number, first verify the old one by calling Confirm with `number`. If the old
+   * number is lost, set `number_lost`; the change then takes effect after `new_number_delay`, and the old
+   * number cannot undo it.
    */
   'Credentials.Add': [AddCredentialRequest, AddCredentialResponse];
-  /** NewPasskey returns what navigator.credentials.create needs. Pass its result to Add. */
+  /**
+   * NewPasskey starts registering a passkey for the caller. Pass the returned options to
+   * navigator.credentials.create, and send the result to Add.
+   */
   'Credentials.NewPasskey': [NewPasskeyRequest, NewPasskeyResponse];
   /**
-   * SetPassword sets the caller's password, or their second password. If there was no second one, a name that is
-   * the anchor can take the account back without it for a week.
+   * SetPassword sets the caller's password, or their second password for two-step verification. It
+   * requires a recent sign-in or Confirm, and rejects guessable passwords with `password_too_weak` or
+   * `password_breached`. For `account_reclaim_window` after two-step verification is turned on, account
+   * recovery by email, phone or external account bypasses the second password.
    */
   'Credentials.SetPassword': [SetPasswordRequest, SetPasswordResponse];
   /**
-   * Remove is refused for the last way to sign in. A name that is the anchor stays the anchor for a week; all else is
-   * gone for good. If a server key adds, sets or removes any credential, a former anchor ends, and so does a reclaim.
+   * Remove removes one of the caller's credentials. It requires a recent sign-in or Confirm, and fails
+   * with `last_sign_in_method` if the caller could no longer sign in. A removed recovery credential, other
+   * than a password, can still recover the account for `account_reclaim_window`.
+   *
+   * Any credential change made with a server key is final: it disables a former recovery credential and
+   * cancels a pending account recovery.
    */
   'Credentials.Remove': [RemoveCredentialRequest, RemoveCredentialResponse];
-  /** ShowLink says which device shows a QR code. To sign it in, pass the challenge and the own installation to Add. */
+  /**
+   * ShowLink describes the device that is displaying a sign-in QR code. Call it on the signed-in device
+   * that scanned the code. To approve the sign-in, pass the returned challenge and the caller's own
+   * installation to Add.
+   */
   'Credentials.ShowLink': [ShowLinkRequest, ShowLinkResponse];
-  /** Recognize answers the warning about an unusual sign-in, or the reminder of it. */
+  /**
+   * Recognize confirms or rejects an unusual sign-in listed by List. Only a trusted device may call it. It
+   * does nothing if the sign-in was already reviewed.
+   */
   'Credentials.Recognize': [RecognizeDeviceRequest, RecognizeDeviceResponse];
-  /** SetReset begins or stops the wait after which the second password is removed. */
+  /**
+   * SetReset starts or cancels a reset of the second password. The reset removes that password after
+   * `second_password_reset`. Only a trusted device may call it.
+   */
   'Credentials.SetReset': [SetResetRequest, SetResetResponse];
-  /** StopNewNumber stops the wait after which a new phone number replaces the old one. */
+  /** StopNewNumber cancels a pending phone number change. Only a trusted device may call it. */
   'Credentials.StopNewNumber': [StopNewNumberRequest, StopNewNumberResponse];
   /**
-   * StopReclaim is for whoever has not asked to take their account back. It needs a proof of the anchor, and
-   * signs out the other devices that wait. A server key needs no proof, and signs nobody out.
+   * StopReclaim cancels a pending account recovery that the owner did not request, and signs out the other
+   * untrusted devices. It requires a proof of the recovery credential. With a server key, no proof is
+   * needed and no devices are signed out.
    */
   'Credentials.StopReclaim': [StopReclaimRequest, StopReclaimResponse];
-  /** Log returns what has happened to the account, the latest first. */
+  /** Log returns a page of the caller's security log, newest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
-  /** Get returns the texts that people accept on this server. */
+  /** Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
   'Terms.Get': [GetTermsRequest, GetTermsResponse];
   /**
-   * Accept records that the caller has accepted the current version. Consents.History returns
-   * the records of the purpose "terms".
+   * Accept records that the caller accepts the current terms. It is idempotent, and fails with
+   * `terms_changed` if `version` is not current. Consents.History lists past acceptances under the purpose
+   * "terms".
    */
   'Terms.Accept': [AcceptTermsRequest, AcceptTermsResponse];
   /**
-   * SetAutoDelete sets the time after which new messages are deleted automatically. The caller
-   * needs the right CHANGE_SETTINGS; in a direct conversation, both people may.
+   * SetAutoDelete sets how long new messages are kept, and emits AutoDeleteChanged. Existing messages are
+   * not affected. The caller needs the CHANGE_SETTINGS right, except in a direct conversation. It fails
+   * with `invalid_auto_delete_timer` unless the duration is a multiple of `auto_delete_step` and at most
+   * `auto_delete_max`.
    */
   'Timers.SetAutoDelete': [SetAutoDeleteRequest, SetAutoDeleteResponse];
-  /** AutoDelete returns the current setting. */
+  /**
+   * AutoDelete returns a conversation's auto-delete timer in seconds, or 0 if it is off. Any member can
+   * call it.
+   */
   'Timers.AutoDelete': [AutoDeleteRequest, AutoDeleteResponse];
   /**
-   * Schedule stores a message that is sent at a later time, if its author may still send
-   * messages then. If not, it stays in their list for a week, as `refused`. The caller needs the role in the permission `send`.
+   * Schedule stores a message to be sent later, up to `schedule_max` ahead. The caller needs the SEND
+   * right both now and at that time. If sending fails, the message stays in the caller's list for 7 days,
+   * marked as `refused`. Comments and view-once images cannot be scheduled.
+   *
+   * It fails with `too_many_scheduled_messages` beyond `max_scheduled`, and with
+   * `daily_schedule_limit_reached` beyond `max_scheduled_kib_per_day`.
    */
   'Timers.Schedule': [ScheduleRequest, ScheduleResponse];
-  /** ChangeScheduled changes the content or the time of a scheduled message, or sends it now. */
+  /**
+   * ChangeScheduled edits, reschedules or immediately sends one of the caller's scheduled messages. The
+   * caller must still be a member. It fails with `scheduled_message_not_found` if the message was already
+   * sent.
+   */
   'Timers.ChangeScheduled': [ChangeScheduledRequest, ChangeScheduledResponse];
-  /** CancelScheduled deletes a scheduled message before it is sent. */
+  /**
+   * CancelScheduled deletes one of the caller's scheduled messages, even after the caller has left. It
+   * fails with `scheduled_message_not_found` if the message was already sent.
+   */
   'Timers.CancelScheduled': [CancelScheduledRequest, CancelScheduledResponse];
-  /** Scheduled lists the scheduled messages of the caller. */
+  /** Scheduled returns a page of the caller's scheduled messages in a conversation. */
   'Timers.Scheduled': [ScheduledRequest, ScheduledResponse];
-  /** Capabilities says who translates and who transcribes for this server, and into which languages. */
+  /** Capabilities returns the translation and transcription providers, and the supported target languages. */
   'Translations.Capabilities': [TranslationCapabilitiesRequest, TranslationCapabilitiesResponse];
   /**
-   * Translate returns the text or the caption of a message or a post in another language. To translate a whole chat, call it
-   * for each message when it comes into view. Show the result as plain text: a machine has written it.
+   * Translate translates the text or caption of a message or post that the caller can read. To translate a
+   * whole chat, call it for each message as it scrolls into view. The result is machine-generated, so
+   * render it as plain text.
+   *
+   * It fails with `translation_consent_required` without the "translation" consent, and with
+   * `daily_translation_limit_reached` beyond `translated_chars_per_day`.
    */
   'Translations.Translate': [TranslateRequest, TranslateResponse];
-  /** Transcribe returns what is said in a voice message of up to five minutes. That can take two minutes. */
+  /**
+   * Transcribe converts a voice message of up to 5 minutes to text. The caller must be able to read the
+   * message, and the call can take several minutes.
+   *
+   * It fails with `transcription_consent_required` without the "transcription" consent, and with
+   * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`.
+   */
   'Translations.Transcribe': [TranscribeRequest, TranscribeResponse];
-  /** List returns all of them. It is made from the settings with which the server runs. */
+  /**
+   * List returns all data processors, based on the server's current configuration. Any user, or a server
+   * key with read access, can call it.
+   */
   'Processors.List': [ListProcessorsRequest, ListProcessorsResponse];
   /**
-   * Create founds a tribe, whose owner is the caller. It has one custom role, "Moderator". A tribe that is
-   * listed or public cannot have a name that looks like that of another such tribe. Minors can found only
-   * hidden tribes, without a home area.
+   * Create creates a tribe owned by the caller, with one custom role named "Moderator". A user can own up
+   * to `max_tribes_owned` tribes (`too_many_owned_tribes`).
+   *
+   * The name of a listed or public tribe must not look like that of another listed or public tribe
+   * (`tribe_name_taken`). Minors can create only hidden tribes without a home area
+   * (`tribe_setting_adults_only`).
    */
   'Tribes.Create': [CreateTribeRequest, CreateTribeResponse];
   /**
-   * Get says what a tribe is about, and what the caller is to it. A hidden tribe shows that only to its members
-   * and to people who have an invitation.
+   * Get returns a tribe's profile and the caller's membership. A hidden tribe is visible only to members
+   * and to users with an invitation or invite link; other users get `conversation_not_found`.
    */
   'Tribes.Get': [GetTribeRequest, GetTribeResponse];
-  /** List lists the tribes of the caller. It changes with the events DialogJoined and DialogLeft. */
+  /** List returns the tribes that the caller is a member of. Refresh it on DialogJoined and DialogLeft. */
   'Tribes.List': [ListTribesRequest, ListTribesResponse];
   /**
-   * Change changes the fields that are set, by the rules of Create. Name, description, rules, tags and cover need
-   * the right CHANGE_INFO, and all others CHANGE_SETTINGS.
+   * Change updates a tribe's profile or settings, with the same validation as Create. It requires
+   * CHANGE_INFO for the name, description, rules, tags and cover, and CHANGE_SETTINGS for the other
+   * fields.
    */
   'Tribes.Change': [ChangeTribeRequest, ChangeTribeResponse];
   /**
-   * Dissolve begins the days of grace: members can read and leave, but nobody writes or joins. Then the tribe ends
-   * for good, its posts are deleted, and its groups are dissolved. Only the owner may do this.
+   * Dissolve schedules a tribe for deletion after `tribe_grace_period`, and notifies its members. Only the
+   * owner can call it, and repeating the call has no effect.
+   *
+   * During the grace period, members can read and leave, but no one can write or join. Afterward, the
+   * tribe's posts are permanently deleted and its groups are dissolved.
    */
   'Tribes.Dissolve': [DissolveTribeRequest, DissolveTribeResponse];
-  /** Restore takes back Dissolve during the days of grace. Only the owner may do this. */
+  /** Restore cancels a tribe's deletion during the grace period. Only the owner can call it. */
   'Tribes.Restore': [RestoreTribeRequest, RestoreTribeResponse];
   /**
-   * MembershipLog lists who has joined and left, the latest first. Everybody may list their own, and
-   * whoever has the right SEE_LOG those of all.
+   * MembershipLog lists when users joined and left a tribe, newest first. Users can always list their own
+   * records. Listing other users' records requires the SEE_LOG right.
    */
   'Tribes.MembershipLog': [MembershipLogRequest, MembershipLogResponse];
   /**
-   * CreateGroup creates a group that belongs to a tribe, and whose owner is the caller. They need the right SEND in the
-   * tribe. Only its members can be in the group, and what it denies them is denied there, too.
+   * CreateGroup creates a group in a tribe, owned by the caller. It requires the SEND right in the tribe.
+   * Only tribe members can join the group, and rights denied in the tribe are also denied in the group.
+   *
+   * A tribe can have up to 50 groups (`too_many_tribe_groups`), and a member who is not a moderator can
+   * create up to 5.
    */
   'Tribes.CreateGroup': [CreateTribeGroupRequest, CreateTribeGroupResponse];
   /**
-   * Groups lists the groups of a tribe for its members: those that they are in or can come to without an invitation.
-   * Whoever has the right DELETE_MESSAGES gets all.
+   * Groups lists the groups of a tribe. The caller must be a member of the tribe. Invite-only groups are
+   * included only if the caller is in them or has the DELETE_MESSAGES right.
    */
   'Tribes.Groups': [TribeGroupsRequest, TribeGroupsResponse];
   /** RemoveGroup detaches a group from its tribe, or dissolves it. The caller needs the right DELETE_MESSAGES in the tribe. */
   'Tribes.RemoveGroup': [RemoveTribeGroupRequest, RemoveTribeGroupResponse];
   /**
-   * Send reports a tribe or a page that the caller can see, or a post, an item of an album or a comment there. In a tribe it also
-   * reports a message in one of its groups, or a member. To report the same again changes nothing.
+   * Send reports a tribe, page, post, album item or comment that the caller can see. In a tribe, it can
+   * also report a member or a message in one of the tribe's groups. Reporting the same item again has no
+   * effect. Each user can send `max_reports_per_day` reports (`daily_report_limit_reached`).
    */
   'Reports.Send': [SendReportRequest, SendReportResponse];
-  /** List lists the open cases of a tribe for its moderators, the oldest first. A server key also gets those of a page. */
+  /**
+   * List returns a tribe's open cases, oldest first. It requires the DELETE_MESSAGES right. A server key
+   * can also list the cases of a page.
+   */
   'Reports.List': [ListReportsRequest, ListReportsResponse];
   /**
-   * Decide closes a case, and deletes its copy of the content. If a moderator decides one that is for the operator, it stays
-   * for the operator alone. Use Groups to restrict or ban somebody.
+   * Decide resolves a case by dismissing it or removing the content, and deletes the case's copy of that
+   * content. It requires the DELETE_MESSAGES right, and fails with `case_not_found` if the case was
+   * already decided.
+   *
+   * If a moderator decides a case that also went to the operator, it stays open for the operator. To
+   * restrict or ban the reported user, use Groups.
    */
   'Reports.Decide': [DecideReportRequest, DecideReportResponse];
-  /** Waiting lists the cases that are for the operator, in all tribes and pages: the severe ones first, then the oldest. */
+  /**
+   * Waiting lists the operator's open cases across all tribes and pages: severe cases first, then oldest
+   * first. It requires a server key.
+   */
   'Reports.Waiting': [WaitingReportsRequest, WaitingReportsResponse];
-  /** Notices lists what moderators have removed of the caller's, and why, the latest first. */
+  /** Notices lists the caller's content that moderators have removed, with their reasons, newest first. */
   'Reports.Notices': [RemovalNoticesRequest, RemovalNoticesResponse];
   /**
-   * Type sends the caller's current activity. Clients repeat it while the activity continues.
-   * The caller needs the role in the permission `send`.
+   * Type sends the caller's current activity to the other members as a Typed signal. Repeat it every few
+   * seconds while the activity continues. The caller needs the SEND right.
+   *
+   * The call has no effect in channels, pages, tribes and threads, in groups larger than
+   * `max_typing_members`, in discreet mode, or before the caller accepts a message request.
    */
   'Typing.Type': [TypeRequest, TypeResponse];
 }
@@ -1679,8 +2143,8 @@ export interface Hole {
 export type Unreadable = Record<string, never>;
 
 /**
- * Stub is sent live in place of an event that not all receivers may read, such as a post. It has the same seq.
- * Ask for the event: Posts.Get and Messages.History return it if it is for you.
+ * Stub is delivered in place of an event that only some recipients may read, such as a post. It has the
+ * same seq as the event. Call Posts.Get or Messages.History to fetch the event, if you have access.
  */
 export type Stub = Record<string, never>;
 
@@ -1705,48 +2169,53 @@ export interface SendRequest {
   conversation_id: number;
   request_id?: string;
   content?: Content;
-  /** The message to which this one replies. Absent: none. */
+  /** Optional. The message to reply to. */
   reply?: Reply;
-  /** Only for a post, in a tribe or on a page. Absent: all members. */
+  /** The audience of a post in a tribe or on a page. Defaults to all members. */
   readers?: Readers;
-  /** The time after which new messages delete themselves, as the sender was shown it. If they would stay longer by now, this one is refused. 0: it is sent anyway. */
+  /**
+   * The auto-delete timer that the client showed to the sender. If the timer has since been extended or
+   * turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
+   */
   auto_delete_seconds?: number;
 }
 
 export type ReadersKind =
-  /** MEMBERS. */
+  /** Same as MEMBERS. */
   | 'KIND_UNSPECIFIED'
-  /** Anybody, as long as the tribe is public. The posts of minors are only for members. */
+  /** Anyone, as long as the tribe is public. Posts by minors are visible only to members. */
   | 'PUBLIC'
-  /** Of the tribe; on a page, its followers. */
+  /** The tribe's members or the page's followers. */
   | 'MEMBERS'
-  /** Of the author. */
+  /** The author's followers. */
   | 'FOLLOWERS'
-  /** Of the author. */
+  /** The author's friends. */
   | 'FRIENDS'
-  /** A minor among them reads it only if they are a friend of the author. */
+  /** The users in `user_ids`. Minors must also be friends of the author. */
   | 'CHOSEN'
   | 'ONLY_ME';
 
 /**
- * Readers says for whom a post is. Except for PUBLIC, readers must also be members of the tribe, or follow the page. Who
- * belongs to them is decided at each reading: a former friend no longer reads what was for friends.
+ * Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
+ * follow the page. The audience is evaluated on every read, so a former friend loses access to
+ * friends-only posts.
  */
 export interface Readers {
   kind?: ReadersKind;
-  /** For CHOSEN: up to 100 members. */
+  /** Up to 100 members. Required for CHOSEN, and empty otherwise. */
   user_ids?: string[];
 }
 
 export interface SendResponse {
+  /** The new message's seq, which identifies it within the conversation. */
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
 }
 
 /**
- * Reply names the message to which another one replies, and the quoted part of its text: a
- * range in UTF-16 units. If both quote fields are 0, the whole message is meant.
+ * Reply identifies the message being replied to and, optionally, a quoted range of its text in UTF-16 code
+ * units. If both quote fields are 0, the reply refers to the whole message.
  */
 export interface Reply {
   seq?: number;
@@ -1763,6 +2232,7 @@ export interface ForwardRequest {
   /** The conversation that contains the messages. */
   conversation_id?: number;
   request_id?: string;
+  /** The messages to forward, with a total of at most 256 KiB and 300 files. */
   seqs?: number[];
   to_conversation_id: number;
   /** As in SendRequest. */
@@ -1777,43 +2247,51 @@ export interface ForwardResponse {
 export interface EditRequest {
   conversation_id: number;
   request_id?: string;
+  /** The seq of the message to edit. */
   seq?: number;
   content?: Content;
 }
 
 export interface EditResponse {
-  /** Seq of the change; 0: the content was already the same. */
+  /** The seq of the MessageEdited event, or 0 if the content was unchanged. */
   seq?: number;
 }
 
 export interface RevokeRequest {
   conversation_id: number;
   request_id?: string;
+  /** The seq of the message to revoke. */
   seq?: number;
-  /** Only for a moderator of a tribe who deletes a post or a comment. Its author reads it in Reports.Notices. Up to 500 characters. */
+  /**
+   * A tribe moderator's reason for deleting a post or comment, up to 500 characters. The author sees it in
+   * Reports.Notices.
+   */
   reason?: string;
 }
 
-/** Seq of the change; 0: the message was already revoked. */
+/** RevokeResponse contains the seq of the MessageRevoked event, or 0 if the message was already revoked. */
 export interface RevokeResponse {
   seq?: number;
 }
 
 export type MessageLimitsRequest = Record<string, never>;
 
-/** MessageLimitsResponse has times in milliseconds after a message was sent. 0: never; -1: at any time. */
+/**
+ * MessageLimitsResponse contains time limits in milliseconds, measured from when a message is sent. Zero
+ * means that the action is disabled, and -1 means no limit.
+ */
 export interface MessageLimitsResponse {
   edit_ms?: number;
   revoke_direct_ms?: number;
-  /** Also in a channel. With DELETE_MESSAGES: at any time. */
+  /** Also applies to channels. Members with DELETE_MESSAGES are exempt. */
   revoke_group_ms?: number;
-  /** People can also revoke the other person's messages. */
+  /** Whether users can revoke their peer's messages in a direct conversation. */
   revoke_direct_by_either?: boolean;
-  /** Directs.Clear is allowed. */
+  /** Whether Directs.Clear is allowed. */
   clear_direct?: boolean;
-  /** The server's time, by which it decides, in Unix milliseconds. */
+  /** The server's current time in Unix milliseconds. The limits use this clock. */
   now?: number;
-  /** Above 1: it runs so much faster than real time (kith dev --clock). */
+  /** If greater than 1, the factor by which `kith dev --clock` speeds up the server's clock. */
   clock_speed?: number;
 }
 
@@ -1825,48 +2303,49 @@ export interface DeleteRequest {
 
 export type DeleteResponse = Record<string, never>;
 
-/**
- * HistoryRequest selects a page of messages: the latest ones before a seq, the first ones
- * after a seq, those around a seq, or those around the first message that was sent at or after
- * a time. If none of these is set, the page contains the latest messages.
- */
+/** HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages. */
 export interface HistoryRequest {
   conversation_id: number;
   // At most one of the next 4.
+  /** Return the messages just before this seq. */
   before?: number;
+  /** Return the messages just after this seq. */
   after?: number;
+  /** Return the messages around this seq, including the message itself. */
   around?: number;
-  /** Unix milliseconds. */
+  /** Return the messages around the first one sent at or after this time, in Unix milliseconds. */
   at?: number;
   /**
-   * Number of messages to read, including those that the caller may not see. The default is
-   * 50; the maximum is the profile's page size.
+   * The maximum number of messages, counting any that are hidden from the caller. Defaults to 50, and is
+   * capped at `history_page`.
    */
   limit?: number;
 }
 
 /**
- * HistoryResponse contains messages in ascending order of seq, with a Hole for each range that
- * the caller may not see. `more_before` and `more_after` tell whether there are more messages
- * in that direction. To get them, use the seq of the first event (of a Hole: `from`) as
- * `before`, or the seq of the last event as `after`. A page may end early so that the response
- * does not become too large.
+ * HistoryResponse contains messages in ascending seq order, with a Hole for each range that the caller
+ * cannot see. A page may be cut short to limit its size.
  */
 export interface HistoryResponse {
   events?: Event[];
+  /**
+   * Whether there are older messages. To fetch them, set `before` to the first event's seq, or to its
+   * `from` if it is a Hole.
+   */
   more_before?: boolean;
+  /** Whether there are newer messages. To fetch them, set `after` to the last event's seq. */
   more_after?: boolean;
   /**
-   * If `at` was requested: seq of the first message at or after that time that the caller may
-   * see. 0: there is none, and the page contains the latest messages. If more than a page of hidden
-   * messages comes first, it is one of those: read on from there.
+   * If `at` was set, the seq of the first visible message at or after that time. If there is none, it is 0
+   * and the page contains the latest messages. If the search passes a full page of hidden messages, it
+   * stops and returns a hidden message's seq; continue paging from there.
    */
   at_seq?: number;
 }
 
 /**
- * Content is the content of a message: one of these types. A type that this server does not
- * support is passed on unchanged.
+ * Content is the body of a message. Types that this server does not know are stored and delivered
+ * unchanged.
  */
 export interface Content {
   // At most one of the next 14.
@@ -1892,24 +2371,24 @@ export interface Text {
 }
 
 /**
- * TextEntity marks a part of a text. Offsets and lengths count UTF-16 units, as JavaScript,
- * Java and Swift's NSString do.
+ * A TextEntity applies formatting or meaning to a range of text. Offsets and lengths are in UTF-16 code
+ * units, as in JavaScript, Java and NSString.
  */
 export interface TextEntity {
-  /** "mention", "bold", "link", …; passed on unchanged. */
+  /** For example "mention", "bold" or "link". Unknown types are delivered unchanged. */
   type?: string;
   offset?: number;
   length?: number;
-  /** A user id, a URL or a language, depending on the type. */
+  /** A user ID, URL or language, depending on the type. */
   value?: string;
 }
 
 /**
- * Media names a file. For one that was uploaded to this server, send only `ref`: the server fills in the
- * rest, and the size and the blur of an image.
+ * Media refers to a file. For a file uploaded to this server, set only `ref`. The server fills in the
+ * other fields, as well as an image's dimensions and `blur`.
  */
 export interface Media {
-  /** Refs of this server begin with "kith-". Others are the app's, and are only stored. */
+  /** Files on this server have refs that start with "kith-". Other refs are app-defined and opaque. */
   ref?: string;
   mime?: string;
   bytes?: number;
@@ -1920,16 +2399,16 @@ export interface Image {
   width?: number;
   height?: number;
   caption?: string;
-  /** A ThumbHash, to show until the image has loaded. */
+  /** A ThumbHash placeholder to show while the image loads. */
   blur?: string;
-  /** Each recipient can see it once: see Files.Open. It cannot be forwarded, edited or scheduled. */
+  /** Makes the image view-once (see Files.Open). It cannot be forwarded, edited or scheduled. */
   once?: boolean;
 }
 
 export interface Voice {
   media?: Media;
   duration_ms?: number;
-  /** Up to 256 loudnesses from 0 to 255. */
+  /** Up to 256 amplitude samples, each from 0 to 255. */
   waveform?: string;
 }
 
@@ -1939,7 +2418,7 @@ export interface Video {
   height?: number;
   duration_ms?: number;
   caption?: string;
-  /** Without a caption. */
+  /** The preview image. It must not have a caption. */
   poster?: Image;
 }
 
@@ -1949,15 +2428,16 @@ export interface AlbumItem {
   video?: Video;
 }
 
-/** An Album has two to ten images and videos. */
+/** An Album contains 2 to 10 images and videos. */
 export interface Album {
   items?: AlbumItem[];
   caption?: string;
 }
 
 /**
- * A Post has a text of up to 5,000 characters, up to nine images and videos, and a link; at least one of them. It can only
- * be sent in a tribe or on a page, where all other types of content are posts, too.
+ * A Post combines text (up to `max_post_utf16` code units), up to 9 images and videos, and a link. At
+ * least one of the three is required. It is valid only in a tribe or on a page, where other content types
+ * can also be posted.
  */
 export interface Post {
   text?: Text;
@@ -1965,7 +2445,10 @@ export interface Post {
   link?: Link;
 }
 
-/** A SharedPost is a link to a post, and has nothing of it. Each reader asks Posts.Get, which may refuse them. */
+/**
+ * A SharedPost refers to a post without copying its content. Each recipient fetches the post with
+ * Posts.Get, which checks their access.
+ */
 export interface SharedPost {
   conversation_id?: number;
   seq?: number;
@@ -1994,13 +2477,14 @@ export interface Location {
   latitude?: number;
   longitude?: number;
   name?: string;
-  /** How far the point may be off; 0: not known. */
+  /** The accuracy radius in meters, or 0 if unknown. */
   accuracy_m?: number;
 }
 
 /**
- * A LiveLocation says that its author has begun to show where they are. Only Live.Start sends it, and Live.List says
- * whether it goes on. It cannot be forwarded, edited or scheduled.
+ * A LiveLocation announces that the author started sharing their location for `seconds`. Only Live.Start
+ * can send it, and Live.List reports whether it is still active. It cannot be forwarded, edited or
+ * scheduled.
  */
 export interface LiveLocation {
   seconds?: number;
@@ -2012,139 +2496,145 @@ export interface Contact {
   user_id?: string;
 }
 
+/** Custom is app-defined content. `type` is required, and determines the format of `data`. */
 export interface Custom {
   type?: string;
   data?: string;
 }
 
 /**
- * Forwarded names the author of a forwarded message. It does not name the original
- * conversation, because the readers may not be members there.
+ * Forwarded describes the original of a forwarded message. It omits the source conversation, which the
+ * recipients may not belong to.
  */
 export interface Forwarded {
   /**
-   * User id of the author; empty: the original does not show its author, or the author does not
-   * want to be named.
+   * The original author's user ID. Empty if the original is unsigned or the author's privacy rules hide
+   * it.
    */
   by?: string;
   /** Time when the original was sent, in Unix milliseconds. */
   at?: number;
-  /** The original deletes itself, and the copy goes with it. */
+  /** Whether the original auto-deletes, which also deletes this copy. */
   ephemeral?: boolean;
 }
 
 /**
- * MessageSent is a message. Edit and Revoke change this event in the log; its seq stays the
- * same.
+ * MessageSent is sent to a conversation's members for each new message, and also represents the message in
+ * the history. Edit and Revoke update it in place, so its seq never changes.
  */
 export interface MessageSent {
   /** Absent if the message was revoked, or if it was edited while the reader was not a member. */
   content?: Content;
-  /** Unix milliseconds; 0: never. */
+  /** The time of the last edit in Unix milliseconds, or 0 if unedited. */
   edited_at?: number;
-  /** The message was deleted for everybody. */
+  /** Whether the message was deleted for everyone. */
   revoked?: boolean;
-  /** Seq of the message to which this one replies; 0: none. */
+  /** The seq of the message being replied to, or 0. */
   reply_to?: number;
-  /** Start of the quoted part of that message's text, in UTF-16 units. */
+  /** The start of the quote in the replied-to text, in UTF-16 code units. */
   quote_offset?: number;
-  /** Length of the quoted part; 0: the whole message. */
+  /** The length of the quote. Zero means the whole message. */
   quote_length?: number;
   /**
-   * The current content of that message. Absent if the reader may not see it or it has
-   * expired. In a live event, it is absent for everybody if at least one recipient may not see
-   * it: use History to get it.
+   * The current version of the replied-to message. Absent if it has expired or is hidden from the reader.
+   * Live events omit it unless every recipient can see it; use History to fetch it.
    */
   replied?: MessageSent;
-  /** Seq of the last MessageEdited; 0: none. */
+  /** The seq of the last MessageEdited event, or 0. */
   edited?: number;
   /** Set if this is a forwarded copy. Copies cannot be edited. */
   forwarded?: Forwarded;
-  /**
-   * Author of the message to which this one replies. Absent if `replied` is absent, or if that
-   * message does not show its author.
-   */
+  /** The author of the replied-to message. Empty if `replied` is absent or unsigned. */
   replied_by?: string;
-  /** The app itself has sent it, with a server key. It has no author. */
+  /** Whether the app's backend sent the message with a server key. It then has no author. */
   system?: boolean;
   /**
-   * The message deletes itself so long after it was sent; 0: it does not. A device that is offline
-   * then gets no MessagesExpired, and should delete it by its own clock.
+   * How long after sending the message is deleted, or 0 for never. Offline devices receive no
+   * MessagesExpired event, so clients should also delete the message on a local timer.
    */
   auto_delete_seconds?: number;
-  /** Set if a model has written it. Forwarded copies keep it. */
+  /** Set if a language model wrote the message, including on forwarded copies. */
   generated?: Generated;
 }
 
-/** An Ending says why an answer has ended. Up to FAILED, the message has the text that had come until then. */
+/**
+ * An Ending is the reason that an answer ended. For COMPLETE through FAILED, the message contains the
+ * text generated so far.
+ */
 export type GeneratedEnding =
   | 'ENDING_UNSPECIFIED'
   | 'COMPLETE'
   | 'STOPPED'
-  /** The model exceeded first_token_timeout or silence. */
+  /** The model exceeded its `first_token_timeout` or `silence` timeout. */
   | 'SILENT'
-  /** It took 30 minutes. */
+  /** Generation reached the 30-minute limit. */
   | 'TOO_LONG'
-  /** It had 128 KB, or as much as the model may write. */
+  /** The answer reached 128 KB or the model's output limit. */
   | 'TOO_LARGE'
-  /** The model did not answer, or broke off. */
+  /** The model did not respond, or its response was interrupted. */
   | 'FAILED'
-  /** The reviewer has refused the question or the answer. */
+  /** Content moderation rejected the question or the answer. */
   | 'BLOCKED'
-  /** As BLOCKED, but the person may be in danger. Show where they find help. */
+  /** Like BLOCKED, but the user may be at risk. Show crisis support resources. */
   | 'SELF_HARM'
-  /** The reviewer could not be reached. */
+  /** The moderation service was unreachable. */
   | 'UNREVIEWED'
-  /** A grant or the consent was taken back meanwhile, or the timer under which it was asked. */
+  /** A grant, the user's consent or the question's auto-delete timer was removed during generation. */
   | 'WITHDRAWN'
-  /** The person has not agreed to the purpose "assistants". */
+  /** The user has not consented to the "assistants" purpose. */
   | 'NO_CONSENT'
-  /** They have used up their questions for now. */
+  /** The user's question quota is exhausted. */
   | 'QUOTA_EXCEEDED'
-  /** Too many of their questions are open. */
+  /** The user has too many questions in progress. */
   | 'BUSY'
-  /** They may not ask. In a group also instead of the last three and SELF_HARM, which others need not know. */
+  /**
+   * The user is not allowed to ask. In groups, this also replaces NO_CONSENT, QUOTA_EXCEEDED, BUSY and
+   * SELF_HARM, to keep them private.
+   */
   | 'REFUSED'
-  /** The message has no words, and an assistant reads nothing else. */
+  /** The question contains no text, and assistants read only text. */
   | 'NO_TEXT'
-  /** Only in the record: there is no answer, because the question, the asker or the assistant has gone. */
+  /** No answer was sent because the question, user or assistant is gone. Never set on a message. */
   | 'DROPPED';
 
-/** Generated labels a message that a model has written. Clients must show that. */
+/** Generated marks a message that a language model wrote. Clients must label such messages. */
 export interface Generated {
   provider?: string;
   model?: string;
-  /** Names this content. A forwarded copy has the same one. */
+  /** Identifies the generated content. Forwarded copies have the same ID. */
   id?: string;
   ending?: GeneratedEnding;
-  /** The text is the server's own sentence about the ending, in English. */
+  /** Whether the text is the server's English explanation of `ending`, rather than model output. */
   notice?: boolean;
-  /** The message has only the beginning: Assistants.Text returns all of it. */
+  /** Whether the text is truncated. Assistants.Text returns the full answer. */
   more?: boolean;
-  /** The question has signs of self-harm: show where the person finds help, too. Never in a group or in a copy. */
+  /** The question suggests self-harm, so also show crisis support resources. Never set in groups or on copies. */
   care?: boolean;
 }
 
-/** MessageEdited is sent when the content of a message was replaced. */
+/** MessageEdited is sent to a conversation's members when a message is edited. */
 export interface MessageEdited {
   /** Seq of the message. */
   seq?: number;
   /**
-   * The current message. Absent if the reader may not see it. In a live event, it is absent
-   * for everybody if at least one recipient may not see it: use History to get it.
+   * The current version of the message, if the reader can see it. Live events omit it unless every
+   * recipient can see it; use History to fetch it.
    */
   message?: MessageSent;
 }
 
-/** MessageRevoked is sent when a message was deleted for everybody. Delete your copy of it. */
+/**
+ * MessageRevoked is sent to a conversation's members when a message is deleted for everyone. Clients must
+ * delete their local copy.
+ */
 export interface MessageRevoked {
   /** Seq of the message. */
   seq?: number;
 }
 
 /**
- * MessagesExpired is sent when the messages in a range of the log were deleted because their
- * retention time has ended.
+ * MessagesExpired is sent to a conversation's members when messages expire or the history is cleared.
+ * Clients must delete the messages with seqs from `from` to `through`, inclusive.
  */
 export interface MessagesExpired {
   from?: number;
@@ -2493,16 +2983,16 @@ export interface ReportAgeRequest {
 export type ReportAgeResponse = Record<string, never>;
 
 export interface ListAgeReportedRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ListAgeReportedResponse {
   /** Sorted by user number. */
   people?: AgeCaseItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -2673,9 +3163,9 @@ export type ChangeAlbumResponse = Record<string, never>;
 
 export interface ListAlbumsRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 12 is the default and the maximum. */
+  /** The page size. The default and maximum is 12. */
   limit?: number;
   /** If set, returns only albums related to the post with this seq. */
   about?: number;
@@ -2702,9 +3192,9 @@ export interface GetAlbumResponse {
 export interface AlbumItemsRequest {
   conversation_id: number;
   seq?: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 60 is the default and the maximum. */
+  /** The page size. The default and maximum is 60. */
   limit?: number;
   /** Returns only items with a removal request that the caller can decide. */
   pending_removal?: boolean;
@@ -3370,14 +3860,14 @@ export interface CommentItem {
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** User id of the author. */
+  /** The author's user ID. */
   by?: string;
   /**
    * The comment's content. A deleted or hidden comment that has replies is returned as a placeholder
    * without `content`, `at` or `by`.
    */
   content?: Content;
-  /** Unix milliseconds; 0: never. */
+  /** Unix milliseconds. Zero if never edited. */
   edited_at?: number;
   /** The seq of the top-level comment that this reply belongs to. Zero for a top-level comment. */
   parent?: number;
@@ -3412,9 +3902,9 @@ export interface ListCommentsResponse {
 }
 
 export interface OpenThreadRequest {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id: number;
-  /** Of the post. */
+  /** The post's seq. */
   seq?: number;
 }
 
@@ -3435,16 +3925,16 @@ export type ListCommentsRequestOrder =
  * comment that receives a like or reply between requests can be skipped or repeated.
  */
 export interface ListCommentsRequest {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id: number;
-  /** Of the post. */
+  /** The post's seq. */
   seq?: number;
   /** If set, lists the replies to the comment with this seq. */
   parent?: number;
   order?: ListCommentsRequestOrder;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default, and 100 the maximum. */
+  /** The page size, up to 100. Defaults to 20. */
   limit?: number;
   /**
    * The seq of a comment to start at, for deep links. If it is a reply and `parent` is not set, the page
@@ -3509,15 +3999,15 @@ export interface ConsentItem {
 export interface ConsentHistoryRequest {
   /** A purpose name, or "terms" for the versions of the terms that the caller accepted. */
   purpose?: string;
-  /** From the previous page; empty: the first page. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** 0: as many as the server allows. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ConsentHistoryResponse {
   entries?: ConsentEntry[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -3547,87 +4037,100 @@ export interface ConsentWithdrawn {
 }
 
 /**
- * A PrivacyAction is something that others see of a person, or do with them. The name and the username
- * are always visible, because others could not tell people apart without them.
+ * A PrivacyAction is a way of viewing or contacting a user that their privacy rules control. Names and
+ * usernames are always visible, so that users can be told apart.
  */
 export type PrivacyAction =
   | 'PRIVACY_ACTION_UNSPECIFIED'
-  /** The image, and the bio unless SEE_BIO says otherwise. */
+  /** See the profile photo, and the bio unless SEE_BIO is set. */
   | 'SEE_PROFILE'
-  /** Whether they are online, when they were last seen, and their status. */
+  /** See the user's online state, last-seen time and status. */
   | 'SEE_PRESENCE'
-  /** Write to them. People who may not can send a request instead. */
+  /** Message the user without a message request. */
   | 'SEND_MESSAGE'
-  /** Add them to groups and channels. People who may not can send an invitation. */
+  /** Add the user to groups and channels without an invitation. */
   | 'INVITE'
-  /** Be told who wrote a message that somebody else has forwarded. */
+  /** Name the user as the author when forwarding their messages. */
   | 'CREDIT'
   /**
-   * Find them by their phone number. For this act, people whose phone number is in the person's
-   * address book are contacts, too.
+   * Find the user by phone number. For this action, anyone whose number is in the user's address book
+   * counts as a contact.
    */
   | 'FIND_BY_NUMBER'
   | 'SEE_GENDER'
-  /** Follow their page at once. People who may not can send a request instead. */
+  /** Follow the user's page without a follow request. */
   | 'FOLLOW'
-  /** Who follows them, whom they follow, and how many these are. */
+  /** See the user's follower and following lists, and their counts. */
   | 'SEE_FOLLOWS'
-  /** Until an audience is chosen, those of SEE_PROFILE and its exceptions apply. */
+  /** See the bio. Until this rule is set, SEE_PROFILE and its exceptions apply. */
   | 'SEE_BIO'
-  /** The phone number, if they have put it into their profile. */
+  /** See the phone number, if the user added it to their profile. */
   | 'SEE_NUMBER'
   /**
-   * The area in which they are, while they show themselves to people nearby, and that they have met. Of acquaintances, only
-   * those with a direct conversation count. Whom they leave out, they do not see either.
+   * See the user's area while they are visible in Nearby, and see encounters with them. Only a direct
+   * conversation counts as acquaintance. The rule is reciprocal: the user does not see anyone they
+   * exclude.
    */
   | 'SEE_NEARBY'
-  /** Where they are, while they share a live location in a conversation. All of its members count as acquainted. */
+  /**
+   * See the live location that the user shares in a conversation. All members of that conversation count
+   * as acquainted.
+   */
   | 'SEE_LIVE'
-  /** Show their messages, and their first name, to an assistant, a translator or a transcriber. People who may not get answers without them. */
+  /**
+   * Send the user's messages and first name to an assistant, translator or transcriber. If this is denied,
+   * assistants answer without the user's messages.
+   */
   | 'SHOW_TO_ASSISTANT';
 
-/** An Audience is a set of people. Each one contains those with larger numbers. */
+/**
+ * An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
+ * it.
+ */
 export type Audience =
-  /** The default of the act. */
+  /** Use the action's default. */
   | 'AUDIENCE_UNSPECIFIED'
   | 'EVERYBODY'
-  /** Also people with whom the person shares a conversation that both can see, and in which the person takes part, but not an open tribe. */
+  /**
+   * Contacts, friends, and members of conversations in which the user participates and members can see
+   * each other. Open tribes do not count.
+   */
   | 'ACQUAINTED'
-  /** Also people whom the person has saved as contacts. */
+  /** Saved contacts and friends. */
   | 'CONTACTS'
   | 'FRIENDS'
   | 'NOBODY';
 
-/** A Reason is the rule that has decided whether somebody may do something. */
+/** A Reason identifies the rule behind a privacy decision. */
 export type Reason =
   | 'REASON_UNSPECIFIED'
-  /** It is the person themselves. */
+  /** The requester is the user. */
   | 'SELF'
-  /** The person has blocked them. */
+  /** The user has blocked the requester. */
   | 'BLOCKED'
-  /** The person has made an exception for them. */
+  /** The user has an exception for the requester. */
   | 'EXCEPTION'
-  /** The audience that the person has chosen, or the default. */
+  /** The user's chosen audience, or the default, applies. */
   | 'RULE'
-  /** The audience is smaller than that, because the person is a minor; or the other one has posed as a minor to them. */
+  /** The user is a minor, and either the audience is limited by age or the requester posed as a minor. */
   | 'MINOR'
-  /** The two have met, and both have waved. */
+  /** The two users crossed paths and waved at each other. */
   | 'WAVED';
 
-/** A PrivacyException allows or refuses an act to one person, whatever the audience is. */
+/** A PrivacyException allows or denies an action to one user, overriding the audience. */
 export interface PrivacyException {
   user_id?: string;
   allowed?: boolean;
 }
 
-/** A BlockedPerson is somebody whom the user has blocked. */
+/** A BlockedPerson is an entry in the user's block list. */
 export interface BlockedPerson {
   user_id?: string;
   /** Unix milliseconds. */
   at?: number;
 }
 
-/** A Friend is somebody who has agreed to be a friend of the user. Both have a row. */
+/** A Friend records a mutual friendship. Each of the two users stores a row. */
 export interface Friend {
   user_id?: string;
   /** Unix milliseconds. */
@@ -3635,23 +4138,20 @@ export interface Friend {
   starred?: boolean;
   /** Sorted. */
   tags?: string[];
-  /** The user has neither asked nor accepted them: their rules have let them in. */
+  /** Whether the user's privacy rules accepted the friend request automatically. */
   by_rule?: boolean;
 }
 
-/**
- * A SavedContact is somebody whom the user knows, with the name that the user gave them. Only
- * the user sees this name.
- */
+/** A SavedContact is an entry in the user's contact list. The saved name is visible only to the user. */
 export interface SavedContact {
   user_id?: string;
   first_name?: string;
   last_name?: string;
   /** Unix milliseconds. */
   at?: number;
-  /** They were found by their phone number, and have the name in the address book. */
+  /** Whether the contact was matched by phone number and named from the address book. */
   imported?: boolean;
-  /** They were not found at the import, but later. Apps say for some days that they have joined. */
+  /** Whether the contact was matched only after the import. Clients show "joined" for a few days. */
   newcomer?: boolean;
 }
 
@@ -3673,16 +4173,16 @@ export interface RemoveContactRequest {
 export type RemoveContactResponse = Record<string, never>;
 
 export interface ListContactsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ListContactsResponse {
   /** Sorted by user number. */
   contacts?: SavedContact[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -3832,19 +4332,20 @@ export type UserRestricted = Record<string, never>;
 export type Mark =
   /** No mark. */
   | 'MARK_UNSPECIFIED'
-  /** The operator has checked who this person is. */
+  /** The operator has verified the user's identity. */
   | 'VERIFIED'
-  /** They work for the operator. */
+  /** The user works for the operator. */
   | 'STAFF'
-  /** They have tried to cheat others. */
+  /** The user has tried to defraud others. */
   | 'SCAM'
-  /** They pretend to be somebody else. */
+  /** The user is impersonating someone. */
   | 'FAKE';
 
 export interface SetMarkRequest {
   user_id: string;
-  /** Replaces the previous one. MARK_UNSPECIFIED removes it. */
+  /** The new mark. MARK_UNSPECIFIED removes the current one. */
   mark?: Mark;
+  /** Why the mark is being changed. It is not shown to other users. */
   reason?: string;
 }
 
@@ -3853,7 +4354,7 @@ export interface SetMarkResponse {
   before?: Mark;
 }
 
-/** MarkChanged tells the user's devices that their mark has changed. They get it with People.Get. */
+/** MarkChanged is sent to a user's devices when their mark changes. Call People.Get for the new value. */
 export type MarkChanged = Record<string, never>;
 
 export type Roughly =
@@ -3862,15 +4363,15 @@ export type Roughly =
   | 'RECENTLY'
   | 'WITHIN_WEEK'
   | 'WITHIN_MONTH'
-  /** Also for people who have never been online. */
+  /** More than a month ago, or never. */
   | 'LONG_AGO';
 
 export interface GetPeopleRequest {
   /** At most 100. */
   user_ids?: string[];
   /**
-   * A group in which the caller sees these people. Who shares a group may see more of each
-   * other. Without it, only their direct conversations count.
+   * A group that the caller shares with these users, which may let the caller see more of their cards. If
+   * unset, only direct conversations are considered.
    */
   conversation_id?: number;
 }
@@ -3880,8 +4381,8 @@ export interface GetPeopleResponse {
 }
 
 /**
- * PersonItem is the card of a person. Everybody gets the names, and whoever may write to them the username. The other fields
- * are also empty if the caller may not see them.
+ * PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
+ * to callers who may message the user. Other fields are empty if they are unset or hidden from the caller.
  */
 export interface PersonItem {
   user_id?: string;
@@ -3891,60 +4392,60 @@ export interface PersonItem {
   avatar?: string;
   bio?: string;
   presence?: PersonPresence;
-  /** The name that the caller gave them. Absent: they are not a contact. */
+  /** The caller's name for this contact. Absent if the user is not a contact. */
   contact_name?: ContactName;
   friend?: boolean;
-  /** The caller has blocked them. */
+  /** True if the caller has blocked this user. */
   blocked?: boolean;
-  /** False: the caller can only send a request. */
+  /** If false, the caller can only send a message request. */
   may_write?: boolean;
-  /** False: the caller can only send an invitation to a group. */
+  /** If false, the caller can invite the user to a group but cannot add them directly. */
   may_invite?: boolean;
-  /** There is no such person, or not any more. Only user_id is set. */
+  /** True if the user does not exist or was deleted. Only `user_id` is set. */
   gone?: boolean;
   /** As in ChangeProfileRequest. */
   gender?: string;
-  /** What the operator of the server says about them. Everybody sees it. */
+  /** A badge or warning assigned by the operator. Visible to everyone. */
   mark?: Mark;
-  /** Number of people who follow them. It may be some seconds old. */
+  /** The user's follower count. It may lag by a few seconds. */
   followers?: number;
-  /** Number of people whom they follow. */
+  /** The number of users that this user follows. */
   followed?: number;
   /** As in ChangeProfileRequest. */
   phone_number?: string;
-  /** A model answers for them: see Assistants. */
+  /** True if this user is an AI assistant. See Assistants. */
   assistant?: boolean;
 }
 
 /**
- * PersonPresence is either exact or, if the caller may not see that, rough. People who do not let
- * somebody see theirs get only the rough presence of that person, too.
+ * PersonPresence is a user's online status. It is approximate if the user hides their presence from the
+ * caller, or if the caller hides theirs from the user.
  */
 export interface PersonPresence {
   online?: boolean;
-  /** Unix milliseconds, rounded down to the minute; 0: never online, or unknown. */
+  /** Unix milliseconds, rounded down to the minute. Zero if never online or unknown. */
   last_seen?: number;
   status?: string;
-  /** Set if the presence is rough. The other fields are then empty. */
+  /** The approximate last-seen time. If set, the other fields are empty. */
   roughly?: Roughly;
 }
 
-/** ContactName is the name that the caller gave somebody. Only the caller sees it. */
+/** ContactName is the name under which the caller saved a contact. Only the caller sees it. */
 export interface ContactName {
   first_name?: string;
   last_name?: string;
 }
 
 /**
- * PreviewPersonRequest names a person, or an audience to which a person would belong who has neither been
- * blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
+ * PreviewPersonRequest selects the viewer: either a specific user, or a typical member of an audience with
+ * no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
  */
 export interface PreviewPersonRequest {
   user_id?: string;
   as?: Audience;
   /**
-   * A group that the person shares with the caller. Without it, only their direct conversation
-   * counts.
+   * A group that the viewer shares with the caller. If unset, only their direct conversation is
+   * considered.
    */
   conversation_id?: number;
 }
@@ -3954,8 +4455,8 @@ export interface PreviewPersonResponse {
 }
 
 /**
- * MarkReadRequest marks everything up to a seq as read. If the seq is not that of a message,
- * the last message before it counts. The marker never moves back.
+ * MarkReadRequest marks all messages up to and including `seq` as read. If `seq` is not a message, the
+ * preceding message is used.
  */
 export interface MarkReadRequest {
   conversation_id: number;
@@ -3963,7 +4464,10 @@ export interface MarkReadRequest {
   seq?: number;
 }
 
-/** MarkReadResponse contains how far the caller has read, and what is still unread. */
+/**
+ * MarkReadResponse contains the caller's read position and the remaining numbers of unread messages and
+ * mentions.
+ */
 export interface MarkReadResponse {
   seq?: number;
   unread?: number;
@@ -3971,8 +4475,8 @@ export interface MarkReadResponse {
 }
 
 /**
- * MarkDeliveredRequest marks everything up to a seq as delivered to a device of the caller.
- * The rules for the seq are those of MarkReadRequest.
+ * MarkDeliveredRequest marks all messages up to and including `seq` as delivered. If `seq` is not a
+ * message, the preceding message is used.
  */
 export interface MarkDeliveredRequest {
   conversation_id: number;
@@ -3994,8 +4498,8 @@ export interface ReadersResponse {
   /** Users who have read the message. */
   read?: string[];
   /**
-   * Users to whom it was delivered but who have not read it. People with read receipts turned
-   * off are in neither list.
+   * Users who have received the message but not read it. Users with read receipts off appear in neither
+   * list.
    */
   delivered?: string[];
 }
@@ -4015,41 +4519,43 @@ export interface SharingResponse {
 }
 
 /**
- * DialogInfo describes a conversation and what the member may do there. It is enough to show
- * the conversation in a list, its header, and the buttons of an open conversation. Groups.Get
- * returns the rest.
+ * DialogInfo contains what a client needs to render a conversation's list entry, header and available
+ * actions. Groups.Get returns the full details.
  */
 export interface DialogInfo {
   type?: ConversationType;
-  /** Empty in a direct conversation: show the name of the other person. */
+  /** Empty for a direct conversation. Display the peer's name instead. */
   name?: string;
-  /** With the owner. 0 for the followers of a page: see followers in PersonItem. */
+  /** The member count, including the owner. A page's followers see 0; use `followers` in PersonItem. */
   members?: number;
   /**
-   * Clients must subscribe to the log of a large conversation while it is open. They receive
-   * the events of a small conversation without that.
+   * Whether the client must subscribe to the conversation to receive its events. Small conversations
+   * deliver events without a subscription.
    */
   large?: boolean;
-  /** Role of the member. */
+  /** The caller's rank. */
   role?: Role;
   /**
-   * The role that each action needs. The member may do an action if their role is high enough.
-   * Absent in a direct conversation, where both people may do everything.
+   * The minimum rank for each action. Absent for a direct conversation, where both users have all of these
+   * permissions.
    */
   permissions?: Permissions;
-  /** Only in a channel: posts show who wrote them. */
+  /** Whether a channel's posts show their authors. */
   signatures?: boolean;
-  /** Messages cannot be forwarded from here. Clients should not offer to copy them either. */
+  /** Whether content protection prevents forwarding. Clients should also disable copying. */
   protected?: boolean;
-  /** Only in a direct conversation: the member wants it to be protected. */
+  /** In a direct conversation, whether the caller has turned on protection. */
   protected_by_me?: boolean;
-  /** The member is discreet here. Nobody else sees this. */
+  /** Whether the caller has discreet mode on. Other members cannot see this. */
   discreet?: boolean;
-  /** Only of a page: user id of its owner. Show their name. */
+  /** For a page, the owner's user ID. Display the owner's name as the title. */
   page_of?: string;
-  /** Id of the tribe to which a group belongs; 0: none. */
+  /** The ID of the tribe that contains this group, or 0. */
   parent_id?: number;
-  /** Set if the member may do more or less than `role` and the four roles in `permissions` say. Then only this counts. */
+  /**
+   * The caller's effective rights, if they differ from what `role` and the ranks in `permissions` imply.
+   * When set, it overrides both.
+   */
   custom_rights?: MemberRights;
 }
 
@@ -4063,20 +4569,22 @@ export interface DialogState {
   mentions?: number;
   /** Seq up to which the member has read. */
   read?: number;
+  /** Seq up to which messages have been delivered to the member. */
   delivered?: number;
   /**
-   * Seq up to which the other person in a direct conversation has read, if both have read
-   * receipts turned on.
+   * In a direct conversation, the seq up to which the peer has read. Set only if both users have read
+   * receipts on.
    */
   peer_read?: number;
+  /** Like `peer_read`, but for delivery. */
   peer_delivered?: number;
   /** Seq of the last event of the log. */
   head?: number;
 }
 
 /**
- * ReadMoved is sent when somebody has read up to a seq. Their own devices receive it. In a
- * direct conversation, the other person receives it too, if both have read receipts on.
+ * ReadMoved is sent to a user's devices when their read marker advances. In a direct conversation, it is
+ * also sent to the peer if both users have read receipts on.
  */
 export interface ReadMoved {
   user_id?: string;
@@ -4084,45 +4592,44 @@ export interface ReadMoved {
 }
 
 /**
- * DeliveredMoved is sent when messages up to a seq were delivered to somebody, to the same
- * people as ReadMoved.
+ * DeliveredMoved is sent when messages up to a seq have been delivered to a user. It has the same
+ * recipients as ReadMoved.
  */
 export interface DeliveredMoved {
   user_id?: string;
   seq?: number;
 }
 
-/** SharingChanged is sent when the user has turned read receipts on or off. */
+/** SharingChanged is sent to a user's devices when they turn read receipts on or off. */
 export interface SharingChanged {
   on?: boolean;
 }
 
 /**
- * ListDialogsRequest selects dialogs by their last message, latest first. If a conversation
- * has no message, the time when the user joined counts. When a message arrives while a client
- * reads the pages, its dialog moves to the front; the client learns this from the live event.
- * Users with more than a few thousand conversations get them in several parts; only the
- * dialogs within a part are in this order.
+ * ListDialogsRequest selects a page of dialogs. They are sorted by the time of the last message or of
+ * joining, newest first. A new message moves its dialog to the front even during pagination, so clients
+ * must also apply live events. A list of more than a few thousand dialogs is split into partitions that
+ * are sorted separately.
  */
 export interface ListDialogsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
   limit?: number;
-  /** Return the archived dialogs instead of the others. */
+  /** Return only archived dialogs. */
   archived?: boolean;
-  /** Return the pinned dialogs first, in the order of their places. */
+  /** Return pinned dialogs first, in pin order. */
   pinned_first?: boolean;
-  /** Also return the totals of unread messages in all dialogs. */
+  /** Include unread totals for the whole list. */
   totals?: boolean;
-  /** Also return the cards of the people in this page. */
+  /** Include the cards of the users that the page refers to. */
   people?: boolean;
   /**
-   * Return the requests instead: conversations with people who need the caller's consent to write
-   * to them, and have written something. `archived` is then ignored.
+   * Return only message requests: direct conversations that contain a message and that the caller has not
+   * accepted. Overrides `archived`.
    */
   requests?: boolean;
-  /** Return the hidden dialogs instead, archived or not. They are in no other list. */
+  /** Return only hidden dialogs, whether or not they are archived. */
   hidden?: boolean;
 }
 
@@ -4136,38 +4643,37 @@ export interface ListDialogsResponse {
   /** Set if `totals` was requested. */
   totals?: UnreadTotals;
   /**
-   * The people to whom the page refers, if `people` was requested: the caller, the other person in
-   * a direct conversation, and the author of a last message. Each is listed once. If the page has
-   * no room for somebody, use People.Get.
+   * If `people` was requested, the deduplicated cards of the caller, the peers of direct conversations and
+   * the authors of last messages. Cards that do not fit are omitted; fetch them with People.Get.
    */
   people?: PersonItem[];
 }
 
 export interface DialogItem {
   conversation_id?: number;
-  /** User id of the other person in a direct conversation. If they were erased, it is "(deleted)". */
+  /** The other user's ID in a direct conversation, or "(deleted)" if that user was erased. */
   peer?: string;
   /** Unix milliseconds. */
   joined_at?: number;
   settings?: DialogSettings;
-  /** Absent: the user is not a member of the conversation at this moment. */
+  /** Absent if the caller is not currently a member. */
   state?: DialogState;
   /** The time by which the list is ordered, in Unix milliseconds. */
   at?: number;
   /** Absent if `state` is absent, or if `side` is CLOSED. */
   info?: DialogInfo;
   /**
-   * Of a direct conversation. ASKED: it is a request; show it apart from the others, do not notify
-   * the user, and load no media before they accept it. CLOSED: the user has blocked the other
-   * person; show what was said before, without a field to write in.
+   * The caller's side of a direct conversation. ASKED is a message request: list it separately, show no
+   * notifications, and load no media until it is accepted. CLOSED means that the caller blocked the peer:
+   * show the history without a message input.
    */
   side?: Side;
 }
 
 /**
- * UnreadTotals contains totals over all dialogs in the list, or over the largest number that
- * one request may read. Archived and hidden dialogs are counted only when they are requested.
- * Requests are not included.
+ * UnreadTotals sums the unread counts of the selected list, up to the number of dialogs that one request
+ * can read. Archived dialogs, hidden dialogs and message requests contribute unread counts only when they
+ * are the selected list.
  */
 export interface UnreadTotals {
   /** Unread messages in dialogs that are not muted. */
@@ -4176,34 +4682,32 @@ export interface UnreadTotals {
   unread_muted?: number;
   /** Dialogs that are not muted and have unread messages or an unread mark. */
   dialogs?: number;
+  /** Muted dialogs that have unread messages or an unread mark. */
   dialogs_muted?: number;
   /** Unread mentions in all dialogs. */
   mentions?: number;
-  /** Number of requests, read or not. */
+  /** The number of pending message requests, read or unread. */
   requests?: number;
 }
 
 /** DialogSettings contains the user's settings for a dialog. */
 export interface DialogSettings {
-  /** Place among the pinned dialogs, from 1; 0: not pinned. */
+  /** The 1-based position among pinned dialogs, or 0 if not pinned. */
   pinned?: number;
-  /** Unix milliseconds; 0: not muted. */
+  /** When the mute ends, in Unix milliseconds, or 0 if not muted. */
   muted_until?: number;
   archived?: boolean;
   draft?: Draft;
   /** The user has marked the dialog as unread. */
   unread_mark?: boolean;
-  /** Show it only in the list of hidden dialogs, and show no notifications for it. */
+  /** Clients should list the dialog only among hidden dialogs, and suppress its notifications. */
   hidden?: boolean;
 }
 
-/**
- * Draft is a message that the user has begun to write. The draft that was saved last replaces
- * earlier ones.
- */
+/** A Draft is an unsent message. Each dialog stores only the most recently saved draft. */
 export interface Draft {
   text?: string;
-  /** Seq of the message to which it replies; 0: none. */
+  /** The seq of the message being replied to, or 0. */
   reply_seq?: number;
   /** Unix milliseconds. */
   at?: number;
@@ -4216,26 +4720,24 @@ export interface Draft {
  * true. Each change is returned once.
  */
 export interface SyncRequest {
+  /** The token from the previous response. Omit it for a full sync. */
   token?: string;
-  /** Dialogs in a page. The profile's page size is the default and the maximum. */
+  /** The maximum number of dialogs. Defaults to, and is capped at, the policy's page size. */
   limit?: number;
   /**
-   * Number of missed events for each dialog, the latest ones. The default is 20; the maximum
-   * is the profile's page size for history.
+   * How many of the most recent missed events to return per dialog. Defaults to 20, and is capped at
+   * `history_page`.
    */
   events?: number;
-  /** Also return the cards of the people in this page. */
+  /** Include the cards of the users that the page refers to. */
   people?: boolean;
 }
 
 export interface SyncResponse {
-  /** For the next page or, if `more` is false, for the next sync. */
+  /** The token for the next page or, if `more` is false, for the next sync. */
   token?: string;
   more?: boolean;
-  /**
-   * The token is not valid here. Delete all local data; this response starts again from the
-   * beginning.
-   */
+  /** Whether the token was not recognized. If so, discard all local data; this response starts a full sync. */
   reset?: boolean;
   dialogs?: SyncedDialog[];
   /** As in ListDialogsResponse. */
@@ -4243,31 +4745,34 @@ export interface SyncResponse {
 }
 
 /**
- * SyncedDialog is a dialog in which something has changed. Its state is the current one; its
- * events are those from before the first page was requested.
+ * A SyncedDialog is a changed dialog. It contains the current state, and the events up to the moment when
+ * the sync's first page was requested.
  */
 export interface SyncedDialog {
   dialog?: DialogItem;
-  /** The user is no longer a member: delete the dialog. The other fields are empty. */
+  /** The caller is no longer a member, so delete the dialog. No state or events are included. */
   left?: boolean;
   /**
-   * Some missed changes are not available: delete the local messages of this dialog and use
-   * History.
+   * Some missed changes are unavailable. Discard the dialog's local messages and reload them with
+   * Messages.History.
    */
   reset?: boolean;
-  /** In ascending order, with a Hole for each range that the user may not see. */
+  /** The missed events in ascending order, with a Hole for each range that the caller cannot see. */
   events?: Event[];
-  /** There are earlier missed events: delete the older local messages and use History. */
+  /**
+   * Older missed events were omitted. Discard the local messages that precede `events`, and reload them
+   * with Messages.History.
+   */
   more?: boolean;
-  /** The device now has the log of the conversation up to this seq. */
+  /** The seq up to which the device is now in sync. */
   through?: number;
   /** Seqs of messages that the user deleted for themselves on other devices. */
   hidden?: number[];
 }
 
 /**
- * SetPinnedRequest sets the place of a dialog among the pinned ones, from 1. Place 0 unpins
- * it. The dialogs behind it move.
+ * SetPinnedRequest moves a dialog to the 1-based position `place` among the pinned dialogs, shifting later
+ * ones down. A `place` of 0 unpins it.
  */
 export interface SetPinnedRequest {
   request_id?: string;
@@ -4280,7 +4785,7 @@ export type SetPinnedResponse = Record<string, never>;
 export interface SetMutedRequest {
   request_id?: string;
   conversation_id?: number;
-  /** Unix milliseconds; 0: not muted. */
+  /** When the mute ends, in Unix milliseconds. Zero unmutes the dialog. */
   until?: number;
 }
 
@@ -4307,6 +4812,7 @@ export interface SetDraftRequest {
   conversation_id?: number;
   /** If the text is empty and there is no reply, the draft is deleted. */
   text?: string;
+  /** The seq of the message being replied to, or 0. */
   reply_seq?: number;
   entities?: TextEntity[];
 }
@@ -4321,39 +4827,41 @@ export interface MarkUnreadRequest {
 
 export type MarkUnreadResponse = Record<string, never>;
 
-/** DialogJoined is sent when a conversation is added to the user's dialogs or requests. */
+/**
+ * DialogJoined is sent to a user's devices when a conversation is added to their chat list or message
+ * requests.
+ */
 export interface DialogJoined {
   conversation_id?: number;
   peer?: string;
-  /** ASKED: it is a request. Do not notify the user. */
+  /** ASKED indicates a message request, which should not trigger a notification. */
   side?: Side;
-  /** User id of the owner, if it is the page of a person. */
+  /** For a page, the owner's user ID. */
   page_of?: string;
 }
 
-/** DialogLeft is sent when a conversation is removed from the user's dialogs. */
+/** DialogLeft is sent to a user's devices when a conversation is removed from their chat list. */
 export interface DialogLeft {
   conversation_id?: number;
 }
 
-/** MessagesHidden is sent when the user has deleted messages for themselves. */
+/** MessagesHidden is sent to a user's devices when the user deletes messages for themselves. */
 export interface MessagesHidden {
   conversation_id?: number;
   seqs?: number[];
 }
 
 /**
- * DialogChanged is sent when the user has changed the settings of a dialog, or their side of a
- * direct conversation: they have accepted a request, or blocked somebody. List and Sync return
- * the new state.
+ * DialogChanged is sent to a user's devices when a dialog's settings or side change, for example after
+ * accepting a message request or blocking the peer. Call List or Sync to get the new state.
  */
 export interface DialogChanged {
   conversation_id?: number;
 }
 
 /**
- * Mentioned is sent when a message mentions the user in a conversation to which they may not
- * be subscribed.
+ * Mentioned is sent to a user's devices when the user is mentioned in a conversation that they may not be
+ * subscribed to.
  */
 export interface Mentioned {
   conversation_id?: number;
@@ -4361,18 +4869,19 @@ export interface Mentioned {
 }
 
 export interface OpenDirectRequest {
+  /** The user to chat with. */
   user_id: string;
   request_id?: string;
   /**
-   * A conversation that the caller shares with the other person, from which the client opens
-   * this one. People who share one may be allowed more. 0: none.
+   * Optional. A conversation that both users belong to. The recipient's privacy rules may allow more for
+   * users who share one.
    */
   conversation_id?: number;
 }
 
 export interface OpenDirectResponse {
   conversation_id?: number;
-  /** False: the conversation already existed. */
+  /** Whether this call created the conversation. */
   opened?: boolean;
 }
 
@@ -4396,11 +4905,11 @@ export interface ClearDirectRequest {
 }
 
 export interface ClearDirectResponse {
-  /** Seq of the MessagesExpired event; 0: there were no messages. */
+  /** The seq of the MessagesExpired event, or 0 if there were no messages. */
   seq?: number;
 }
 
-/** DirectOpened is the first event of a direct conversation. */
+/** DirectOpened is sent to the members of a direct conversation when it is created, as its first event. */
 export interface DirectOpened {
   user_ids?: string[];
 }
@@ -4411,7 +4920,10 @@ export interface ActivityResponse {
   notices?: PostNotice[];
 }
 
-/** MarkActivitySeenRequest names a post or, without a seq, what concerns a tribe as a whole. Without both, all notices are marked. */
+/**
+ * MarkActivitySeenRequest selects the notices to mark as read. Set `conversation_id` and `seq` for one
+ * post, only `conversation_id` for notices about the tribe itself, or neither for all notices.
+ */
 export interface MarkActivitySeenRequest {
   request_id?: string;
   conversation_id?: number;
@@ -4420,118 +4932,122 @@ export interface MarkActivitySeenRequest {
 
 export type MarkActivitySeenResponse = Record<string, never>;
 
-/** ActivityChanged is sent when one of the user's notices is new, has changed or is withdrawn, and when some were marked as read. */
+/**
+ * ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
+ * notices are marked as read.
+ */
 export interface ActivityChanged {
   /** Number of unread notices. */
   unread?: number;
-  /** Absent: some were marked as read. */
+  /** The changed notice. Unset if notices were marked as read. */
   notice?: PostNotice;
 }
 
 export type PostNoticeWhy =
   | 'WHY_UNSPECIFIED'
-  /** On the user's post. */
+  /** The user's post received a comment. */
   | 'COMMENTED'
-  /** To the user's comment. */
+  /** The user's comment received a reply. */
   | 'REPLIED'
-  /** In the post or in a comment. */
+  /** The user was mentioned in the post or a comment. */
   | 'MENTIONED'
-  /**
-   * The post is a meetup for which the user has answered.
-   * They have moved up from the waiting list.
-   */
+  /** The user moved from a meetup's waitlist to a seat. */
   | 'SEATED'
-  /** By the organiser. */
+  /** The organizer removed the user from a meetup. */
   | 'REMOVED_BY_ORGANISER'
-  /** Its time or its place has changed. */
+  /** A meetup's time or location changed. */
   | 'RESCHEDULED'
-  /** The post may be gone, too. */
+  /** A meetup was canceled. Its post may have been deleted. */
   | 'CANCELLED'
+  /** A meetup starts in one day. */
   | 'TOMORROW'
+  /** A meetup starts in one hour. */
   | 'IN_AN_HOUR'
-  /** The post is an album, and a removal request of the user has ended: see Albums.RequestRemoval. */
+  /** The user's removal request in an album was closed. See Albums.RequestRemoval. */
   | 'REMOVAL_DECIDED'
-  /** The post is an album, and the user can answer a removal request. */
+  /** An album has a removal request for the user to decide. */
   | 'REMOVAL_REQUESTED'
-  /**
-   * These have no post.
-   * Somebody waits for the user to let them into the tribe.
-   */
+  /** The tribe has a join request for the user to review. */
   | 'ASKED_TO_JOIN'
-  /** A report waits for the user, who is a moderator. */
+  /** The tribe has a report for the user to review. */
   | 'REPORTED'
-  /** The tribe is in its last days, or has ended. */
+  /** The tribe was dissolved, and may still be in its grace period. */
   | 'DISSOLVED';
 
-/** A Cause is one of the things for which a notice stands. */
+/** A Cause is one of the actions that a notice aggregates. */
 export interface PostNoticeCause {
   why?: PostNoticeWhy;
   comment?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** Of whoever has caused it, if a block withdraws it: enough to recognise them, too little to find them. */
+  /** A short hash of the acting user, set if blocking them should withdraw the cause. */
   mark?: number;
 }
 
 /**
- * A PostNotice says that something at a post, or in a tribe, concerns the user. It names nobody: read the post and its comments.
- * There is one for each post, each date of a meetup, and each thing that can happen to a tribe.
+ * A PostNotice is an entry in a user's activity list. There is one notice per post, per meetup date and
+ * per kind of tribe activity. It does not identify who caused it; fetch the post and its comments for
+ * details.
  */
 export interface PostNotice {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id?: number;
-  /** Of the post; 0: it is about the tribe. */
+  /** The post's seq. Zero if the notice is about the tribe itself. */
   seq?: number;
   why?: PostNoticeWhy;
   /** Unix milliseconds. */
   at?: number;
   unread?: boolean;
-  /** Of the meetup; 0: it is about none. */
+  /** The number of the meetup date, or zero. */
   date?: number;
-  /** Seq of the comment in its thread; 0: it is about none. */
+  /** The comment's seq in its thread, or zero. */
   comment?: number;
-  /** Its causes are gone, and List leaves it out. */
+  /** Whether the notice no longer applies. List omits withdrawn notices. */
   withdrawn?: boolean;
-  /** Only the server has these. */
+  /** `causes` and `alert_at` are internal, and are never sent to clients. */
   causes?: PostNoticeCause[];
-  /** When devices were last alerted, or will be, in Unix milliseconds. */
+  /** The time of the latest or next scheduled alert, in Unix milliseconds. */
   alert_at?: number;
 }
 
 export type AttendanceState =
-  /** They have not answered. */
+  /** The user has not responded. */
   | 'STATE_UNSPECIFIED'
-  /** They have a seat. */
+  /** The user has a seat. */
   | 'GOING'
   | 'WAITING'
   | 'MAYBE'
   | 'NOT_GOING'
   | 'REMOVED_BY_ORGANISER';
 
-/** Attendance is what somebody is to a date. */
+/** Attendance is a user's RSVP for one date of a meetup. */
 export interface Attendance {
   state?: AttendanceState;
   guests?: number;
+  /** Whether the RSVP is visible only to the organizer. */
   unlisted?: boolean;
-  /** On the waiting list, from 1. In a list of dates it is 0 for places after 30. */
+  /**
+   * The user's position on the waitlist, starting at 1. In lists of dates, positions greater than 30 are
+   * returned as 0.
+   */
   place?: number;
-  /** With a seat: to show to the organiser, such as "17-K7QM". */
+  /** The check-in code, such as "17-K7QM". Set only if the user has a seat. */
   code?: string;
   arrived?: boolean;
 }
 
-/** A MeetupItem is one date of a meetup as one reader sees it. */
+/** A MeetupItem is one date of a meetup as the caller sees it. */
 export interface MeetupItem {
   conversation_id?: number;
-  /** Of the post. */
+  /** The post's seq. */
   seq?: number;
-  /** From 1. */
+  /** The number of this date, starting at 1. */
   date?: number;
-  /** How many the meetup has. */
+  /** The meetup's total number of dates. */
   dates?: number;
-  /** Its name. */
+  /** The tribe's name. */
   tribe?: string;
-  /** User id of the organiser; empty: they were erased. */
+  /** The organizer's user ID. Empty if their account was erased. */
   by?: string;
   title?: string;
   description?: string;
@@ -4539,34 +5055,38 @@ export interface MeetupItem {
   starts_at?: number;
   /** Unix milliseconds. */
   ends_at?: number;
-  /** Such as "Europe/Berlin". */
+  /** An IANA time zone, such as "Europe/Berlin". */
   zone?: string;
-  /** The rule in canonical form, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU"; empty: one date. */
+  /** The canonical RRULE, such as "FREQ=MONTHLY;COUNT=6;BYDAY=+2TU". Empty for a single date. */
   recurrence?: string;
   cancelled?: boolean;
-  /** An H3 cell of resolution 8, in hexadecimal digits; empty: none was given, or the organiser is a minor who does not know the reader. */
+  /**
+   * The approximate location, as a hexadecimal H3 cell of resolution 8. Empty if it is not set, or if the
+   * organizer is a minor who does not know the caller.
+   */
   area?: string;
-  /** Only for the organiser, and for whoever has a seat on a date that is to come. */
+  /** Visible only to the organizer and to users with a seat for an upcoming date. */
   address?: string;
   has_address?: boolean;
-  /** 0: there is no limit. */
+  /** The capacity. Zero means unlimited. */
   seats?: number;
-  /** How many each person may bring. */
+  /** The maximum number of guests per attendee. */
   guests?: number;
-  /** Seats that are taken, with guests. */
+  /** The number of seats taken, including guests. */
   going?: number;
-  /** People, without their guests. */
+  /** The number of users on the waitlist, excluding guests. */
   waiting?: number;
   maybe?: number;
-  /** With guests. Only for the organiser. */
+  /** The number checked in, including guests. Visible only to the organizer. */
   arrived?: number;
+  /** The caller's RSVP. */
   mine?: Attendance;
-  /** The caller is one. Otherwise they must join the tribe before they answer. */
+  /** Whether the caller is a member of the tribe. Only members can RSVP. */
   member?: boolean;
-  /** The caller does. */
+  /** Whether the caller is the organizer. */
   organises?: boolean;
   may_cancel?: boolean;
-  /** Grows with each change of the meetup. */
+  /** Increases each time the meetup changes. */
   revision?: number;
   /** Unix milliseconds. */
   changed_at?: number;
@@ -4579,26 +5099,30 @@ export interface CreateMeetupRequest {
   title?: string;
   /** Up to 1,000 characters. */
   description?: string;
-  /** On the clocks of the zone, such as "2027-03-14T19:30", within two years. A time that these skip is refused. Of one that they show twice, the first is meant. */
+  /**
+   * The local start time in `zone`, such as "2027-03-14T19:30", at most two years ahead. A time skipped by
+   * a daylight saving change is rejected, and a repeated time means its first occurrence.
+   */
   starts?: string;
-  /** As `starts`, and at most 14 days after it. */
+  /** The local end time, in the same format as `starts` and at most 14 days later. */
   ends?: string;
-  /** Such as "Europe/Berlin", or "UTC". */
+  /** An IANA time zone, such as "Europe/Berlin" or "UTC". */
   zone?: string;
   /**
-   * An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6" or
-   * "FREQ=MONTHLY;BYDAY=2TU;COUNT=6"; empty: one date. FREQ is DAILY, WEEKLY or MONTHLY. The other supported parts are INTERVAL,
-   * COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule must give 2 to 53 dates within 366 days, of which `starts` is the first.
-   * All dates have the same local start time and the same duration.
+   * An RRULE value (RFC 5545, section 3.3.10) of up to 128 bytes, such as "FREQ=WEEKLY;INTERVAL=2;COUNT=6"
+   * or "FREQ=MONTHLY;BYDAY=2TU;COUNT=6". Leave it empty for a single date. FREQ must be DAILY, WEEKLY or
+   * MONTHLY. The other supported parts are INTERVAL, COUNT, UNTIL, BYDAY, BYMONTHDAY and WKST. The rule
+   * must produce 2 to 53 dates within 366 days, the first of which is `starts`. All dates have the same
+   * local start time and duration.
    */
   recurrence?: string;
-  /** An H3 cell of resolution 8, in hexadecimal digits. All who read the post see it. */
+  /** The approximate location, as a hexadecimal H3 cell of resolution 8. Shown to the post's readers. */
   area?: string;
-  /** Up to 300 characters; it may be a link. Only people with a seat see it. */
+  /** A street address or URL of up to 300 characters. Shown only to users with a seat. */
   address?: string;
-  /** Up to 100,000; 0: there is no limit. The organiser needs none. */
+  /** The capacity, up to 100,000, not counting the organizer. Zero means unlimited. */
   seats?: number;
-  /** How many each person may bring: up to 10, and fewer than there are seats. */
+  /** The maximum number of guests per attendee: up to 10, and less than `seats`. */
   guests?: number;
   readers?: Readers;
 }
@@ -4610,7 +5134,7 @@ export interface CreateMeetupResponse {
 export interface GetMeetupRequest {
   conversation_id: number;
   seq?: number;
-  /** 0: the next that is neither over nor called off, or else the last. */
+  /** The date's number. Zero selects the next date that is not over or canceled, or else the last date. */
   date?: number;
 }
 
@@ -4620,24 +5144,24 @@ export interface GetMeetupResponse {
 
 export interface ListMeetupsRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default, and 50 the maximum. */
+  /** The page size, up to 50. Defaults to 20. */
   limit?: number;
-  /** Only the dates of this meetup, also those that are over; 0: of all. */
+  /** If set, returns only this meetup's dates, including past dates. */
   seq?: number;
-  /** Only those that the caller organises, goes to, may go to or waits for. */
+  /** Returns only dates that the caller organizes or has a GOING, MAYBE or WAITING RSVP for. */
   mine?: boolean;
-  /** Also those that have ended lately: within the policy's attendance_ttl. */
+  /** Also returns dates that ended within `attendance_ttl`. */
   recent?: boolean;
-  /** Of each meetup only the first date that is neither over nor called off. */
+  /** Returns only each meetup's first date that is not over or canceled. */
   once?: boolean;
 }
 
-/** ListMeetupsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist. */
+/** ListMeetupsResponse is empty if the tribe does not exist or the caller cannot read it. */
 export interface ListMeetupsResponse {
   meetups?: MeetupItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -4647,7 +5171,10 @@ export interface MyMeetupsResponse {
   meetups?: MeetupItem[];
 }
 
-/** ChangeMeetupRequest has fields of CreateMeetupRequest. An empty text removes what was there. */
+/**
+ * ChangeMeetupRequest changes only the fields that are set; an empty string clears a field. See
+ * CreateMeetupRequest for the formats and limits.
+ */
 export interface ChangeMeetupRequest {
   conversation_id: number;
   request_id?: string;
@@ -4657,7 +5184,7 @@ export interface ChangeMeetupRequest {
   area?: string;
   address?: string;
   seats?: number;
-  /** Guests who have seats keep them. Whoever waits with more gets seats for only so many. */
+  /** A lower limit applies to waitlisted users, but not to seats already reserved. */
   guests?: number;
 }
 
@@ -4667,9 +5194,9 @@ export interface MoveMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** The default is 1. */
+  /** The date's number. Defaults to 1. */
   date?: number;
-  /** As in CreateMeetupRequest, in the zone of the meetup. */
+  /** A local time in the meetup's time zone. See CreateMeetupRequest.starts. */
   starts?: string;
   ends?: string;
 }
@@ -4680,7 +5207,7 @@ export interface CancelMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** 0: all that are not over. */
+  /** The date's number. Zero means all dates that have not ended. */
   date?: number;
 }
 
@@ -4690,17 +5217,17 @@ export interface AnswerMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** The default is 1. */
+  /** The date's number. Defaults to 1. */
   date?: number;
-  /** GOING, MAYBE or NOT_GOING; absent: take the answer back. */
+  /** GOING, MAYBE or NOT_GOING. Leave unset to withdraw the RSVP. */
   state?: AttendanceState;
-  /** Only with GOING. */
+  /** The number of guests. Allowed only with GOING. */
   guests?: number;
-  /** Only the organiser sees this answer. */
+  /** Hides the RSVP from everyone except the organizer. */
   unlisted?: boolean;
 }
 
-/** AnswerMeetupResponse says what has become of the answer. It has no code: Get returns that, and the address. */
+/** AnswerMeetupResponse contains the resulting RSVP. Call Get for the check-in code and the address. */
 export interface AnswerMeetupResponse {
   mine?: Attendance;
 }
@@ -4708,17 +5235,20 @@ export interface AnswerMeetupResponse {
 export interface MeetupAttendeesRequest {
   conversation_id: number;
   seq?: number;
-  /** The default is 1. */
+  /** The date's number. Defaults to 1. */
   date?: number;
   /** The default is GOING. */
   state?: AttendanceState;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 100 is the maximum. */
+  /** The page size, up to 100. */
   limit?: number;
 }
 
-/** MeetupAttendeesResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
+/**
+ * MeetupAttendeesResponse is a page of attendees. A page can be short or empty; keep paging until `cursor`
+ * is empty.
+ */
 export interface MeetupAttendeesResponse {
   people?: Attendee[];
   cursor?: string;
@@ -4727,7 +5257,7 @@ export interface MeetupAttendeesResponse {
 export interface Attendee {
   user_id?: string;
   guests?: number;
-  /** Only for the organiser. */
+  /** Whether the user has checked in. Visible only to the organizer. */
   arrived?: boolean;
 }
 
@@ -4735,30 +5265,30 @@ export interface RemoveAttendeeRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** The default is 1. */
+  /** The date's number. Defaults to 1. */
   date?: number;
   user_id?: string;
-  /** Let them answer again. People with the state REMOVED_BY_ORGANISER lists them. */
+  /** Lets a removed user RSVP again. To list removed users, call Attendees with REMOVED_BY_ORGANISER. */
   undo?: boolean;
 }
 
 export type RemoveAttendeeResponse = Record<string, never>;
 
-/** CheckInRequest has either a code or a user_id. */
+/** CheckInRequest identifies the attendee by either `code` or `user_id`. */
 export interface CheckInRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** The default is 1. */
+  /** The date's number. Defaults to 1. */
   date?: number;
-  /** Case, spaces and the hyphen do not matter. */
+  /** The check-in code. Case, spaces and hyphens are ignored. */
   code?: string;
   user_id?: string;
 }
 
 export interface CheckInResponse {
   guests?: number;
-  /** They had arrived before: somebody may have copied their code. */
+  /** True if the attendee was already checked in, which may mean that their code was copied. */
   again?: boolean;
   user_id?: string;
 }
@@ -4766,7 +5296,7 @@ export interface CheckInResponse {
 export interface DownloadMeetupRequest {
   conversation_id: number;
   seq?: number;
-  /** 0: all that are not over. */
+  /** The date's number. Zero means all dates that have not ended. */
   date?: number;
 }
 
@@ -4776,7 +5306,7 @@ export interface DownloadMeetupResponse {
 
 export interface OpenCalendarRequest {
   request_id?: string;
-  /** All meetups of this tribe of the caller's; 0: what Meetups.Mine lists. */
+  /** One of the caller's tribes, for a feed of all its meetups. Zero creates a feed of Meetups.Mine. */
   tribe_id?: number;
 }
 
@@ -4790,9 +5320,9 @@ export interface ListCalendarsResponse {
 
 export interface CalendarItem {
   tribe_id?: number;
-  /** On this server, such as "/calendar/….ics". */
+  /** The feed's URL path on this server, such as "/calendar/….ics". */
   path?: string;
-  /** When it was opened, in Unix milliseconds. */
+  /** When the feed was created, in Unix milliseconds. */
   at?: number;
 }
 
@@ -4803,60 +5333,73 @@ export interface CloseCalendarRequest {
 
 export type CloseCalendarResponse = Record<string, never>;
 
-/** MeetupChanged is sent when a meetup was announced, changed or called off, and when one of its dates is over. Get it again. */
+/**
+ * MeetupChanged is sent when a meetup is created, changed or canceled, and when one of its dates ends.
+ * Clients should refetch the meetup.
+ */
 export interface MeetupChanged {
-  /** Seq of the post. */
+  /** The post's seq. */
   seq?: number;
 }
 
-/** AttendanceChanged is sent to somebody whose answer, seat or place has changed, and to the organiser. Others see new numbers when they ask. */
+/**
+ * AttendanceChanged is sent to a user and to the organizer when that user's RSVP changes. Other members
+ * see the new counts the next time they fetch the meetup.
+ */
 export interface AttendanceChanged {
-  /** Seq of the post. */
+  /** The post's seq. */
   seq?: number;
 }
 
-/** CalendarsChanged tells the user's devices to list their calendars again. */
+/**
+ * CalendarsChanged is sent to a user's devices when a calendar feed is created or deleted. Call
+ * Calendars.List to refresh.
+ */
 export type CalendarsChanged = Record<string, never>;
 
-/** A PostItem is a post as one reader sees it. */
+/** A PostItem is a post as the caller sees it. */
 export interface PostItem {
   conversation_id?: number;
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** User id of the author; empty: they were erased, or the app has sent it. */
+  /** The author's user ID. Empty if their account was erased or the app sent the post. */
   by?: string;
-  /** Of the author in the tribe. Only members see it. */
+  /** The author's rank in the tribe. Visible only to members. */
   role?: Role;
   content?: Content;
-  /** Unix milliseconds; 0: never. */
+  /** Unix milliseconds. Zero if never edited. */
   edited_at?: number;
-  /** Only the author sees who was chosen. */
+  /** The post's audience. Only the author sees the list of chosen users. */
   readers?: Readers;
   likes?: number;
-  /** By the caller. */
+  /** Whether the caller liked the post. */
   liked?: boolean;
-  /** Their number, with those that the caller may not read. */
+  /** The number of comments, including comments hidden from the caller. */
   comments?: number;
-  /** Up to two of the latest comments, the older one first. */
+  /** Up to 2 recent comments, oldest first. */
   latest?: CommentItem[];
   comments_closed?: boolean;
-  /** User id of the owner, if it is on the page of a person. */
+  /** For a post on a page, the owner's user ID. */
   page_of?: string;
-  /** Name of the tribe, if it is in one. */
+  /** For a post in a tribe, the tribe's name. */
   tribe?: string;
-  /** How many people have had it on their screen (see View); 0: fewer than five. Above 500 it is an estimate, within about 5 %. */
+  /**
+   * The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
+   * estimates, accurate to about 5%.
+   */
   views?: number;
-  /** As in MessageSent, like the next. Clients must show both. */
+  /** See MessageSent.forwarded. Clients must display it. */
   forwarded?: Forwarded;
+  /** See MessageSent.generated. Clients must display it. */
   generated?: Generated;
-  /** Anybody can read it without an account, at /t/<conversation_id>/<seq>. */
+  /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
   on_web?: boolean;
 }
 
 /**
- * ListPostsResponse may contain fewer posts than the limit, or none. Only an empty cursor means that there are no more.
- * Whoever may read nothing here gets an empty list, as for a conversation that does not exist.
+ * ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
+ * The list is empty if the conversation does not exist or the caller cannot read it.
  */
 export interface ListPostsResponse {
   posts?: PostItem[];
@@ -4985,9 +5528,9 @@ export interface GetListedPageResponse {
 }
 
 export interface ReportMeetingsRequest {
-  /** Six hours: Unix seconds / 21,600. */
+  /** The six-hour period, computed as Unix seconds / 21,600. */
   part?: number;
-  /** 16 bytes each. */
+  /** The tokens, 16 bytes each. */
   words?: string[];
 }
 
@@ -4998,22 +5541,23 @@ export interface ListEncountersRequest {
 }
 
 export interface ListEncountersResponse {
-  /** The caller can turn encounters on: this server has them, and they are no minor. */
+  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
   offered?: boolean;
+  /** Whether encounters are currently active for the caller. */
   on?: boolean;
-  /** In no order that means anything. */
+  /** In no particular order. */
   people?: MetPerson[];
-  /** Of the next page; empty: there is none. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface MetPerson {
   user_id?: string;
-  /** In which they have met. Where that was, only the caller's phone can remember. */
+  /** The six-hour period of the encounter, as Unix seconds / 21,600. */
   part?: number;
-  /** The caller has. */
+  /** Whether the caller has waved. */
   waved?: boolean;
-  /** The other person has, too. */
+  /** Whether both users have waved. */
   both?: boolean;
 }
 
@@ -5032,15 +5576,16 @@ export interface ForgetEncounterRequest {
 export type ForgetEncounterResponse = Record<string, never>;
 
 /**
- * EncountersChanged says that Encounters.List has another answer. It is a signal: events stay, and their times
- * would show which two people have met. So ask again after each connection.
+ * EncountersChanged is sent to the user's devices when the result of Encounters.List changes. It is not
+ * stored, because matching timestamps in two logs would reveal who met. Call List again after every
+ * reconnect.
  */
 export type EncountersChanged = Record<string, never>;
 
 export interface ListFeedRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default and the maximum. */
+  /** The page size. The default and maximum is 20. */
   limit?: number;
 }
 
@@ -5065,21 +5610,25 @@ export interface FeedPlace {
 
 export interface BeginFileRequest {
   request_id?: string;
+  /** The total size of the file. Must be greater than zero. */
   bytes?: number;
-  /** Only its last part is kept. Others see it only if the file is sent as a document. */
+  /** The file name; any directory is removed. Recipients see it only if the file is sent as a document. */
   name?: string;
   /**
-   * The media type that the file should have. One that claims to be an image, a sound or a video, and is
-   * none, is refused at its end.
+   * The expected media type. If it is an image, audio or video type and the content is not, the upload is
+   * rejected on completion.
    */
   mime?: string;
-  /** Keeps every byte, also metadata such as the place of a photo. It can be sent only as a document. */
+  /**
+   * If true, stores the file unchanged, including metadata such as a photo's location. Such a file can be
+   * sent only as a document.
+   */
   original?: boolean;
 }
 
 export interface BeginFileResponse {
   ref?: string;
-  /** Unix milliseconds. By then it has to be complete and sent. */
+  /** The deadline for completing the upload and using the file, in Unix milliseconds. */
   until?: number;
 }
 
@@ -5090,8 +5639,9 @@ export interface ListFilesRequest {
 
 export interface ListFilesResponse {
   files?: FileItem[];
-  /** For the next page; empty: there is none. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
+  /** The storage in use, including thumbnails and unfinished uploads. Each file counts as at least 16 KiB. */
   used_bytes?: number;
   quota_bytes?: number;
   max_file_bytes?: number;
@@ -5116,12 +5666,15 @@ export interface DeleteFileRequest {
 export type DeleteFileResponse = Record<string, never>;
 
 /**
- * A FilePlace names a file, and where the caller has seen it: in a message, or as the image of a person.
- * For a file of their own, the ref is enough. A tribe without a seq stands for its cover and its reports.
+ * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
+ * - `conversation_id` and `seq` for a message attachment
+ * - `user_id` for a user's avatar
+ * - only `conversation_id` for a tribe's cover or a file in one of its reports
+ * - nothing else for the caller's own file
  */
 export interface FilePlace {
   ref?: string;
-  /** With user_id: a group that both are in, as in People.Get. */
+  /** When `user_id` is set, a group that both users belong to, as in People.Get. */
   conversation_id?: number;
   seq?: number;
   user_id?: string;
@@ -5132,20 +5685,21 @@ export interface LinkFileRequest {
 }
 
 export interface LinkFileResponse {
-  /** On this server, with its query. Add "&size=small" or "&size=medium" for a thumbnail. */
+  /** A path and query string on this server. Append "&size=small" or "&size=medium" for a thumbnail. */
   path?: string;
 }
 
 export interface SharedFilesRequest {
   conversation_id: number;
-  /** A seq; 0: from the latest on. */
+  /** Returns messages before this seq. Zero starts at the newest. */
   before?: number;
+  /** The page size. The default is 50. */
   limit?: number;
 }
 
 export interface SharedFilesResponse {
   events?: Event[];
-  /** For the next page, also if this one is empty; 0: there is none. */
+  /** Pass this to get the next page, even if this page is empty. Zero on the last page. */
   before?: number;
 }
 
@@ -5156,7 +5710,7 @@ export interface OpenOnceRequest {
 }
 
 export interface OpenOnceResponse {
-  /** How long this device can fetch the image. */
+  /** How long the calling device can download the image. */
   seconds?: number;
 }
 
@@ -5170,14 +5724,14 @@ export interface OpenableResponse {
 }
 
 /**
- * FileQuarantined tells the user's devices that nobody else can fetch a file of theirs until the tenant's scanner
- * has accepted it. It comes again whenever the scanner is asked again.
+ * FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
+ * retry of the scan. Other users cannot download the file until the tenant's scanner accepts it.
  */
 export interface FileQuarantined {
   ref?: string;
 }
 
-/** ObjectDiscarded says that no file needs these bytes any more. Only the server itself gets it. */
+/** ObjectDiscarded is emitted when no file refers to an object any longer. It is never sent to clients. */
 export interface ObjectDiscarded {
   object?: string;
 }
@@ -5191,9 +5745,9 @@ export type FileMetadataKind =
 export type OwnFileState =
   | 'UPLOADING'
   | 'READY'
-  /** The scanner has not answered yet. */
+  /** The file is waiting to be scanned. */
   | 'HELD'
-  /** By the scanner. Its bytes are gone. */
+  /** The scanner rejected the file, and its content was deleted. */
   | 'REFUSED';
 
 export interface FriendRulesRequest {
@@ -5207,12 +5761,12 @@ export interface FriendRulesResponse {
 
 export interface SetFriendRulesRequest {
   /**
-   * Use a random id: the server stores a short hash of the request for a day, with which answers
-   * could be guessed by somebody who knows the id and has the server's disk.
+   * Use a random ID. The server stores a short hash of the request for a day, and an attacker who has the
+   * server's disk and can predict the ID could use that hash to guess the answers.
    */
   request_id?: string;
   rule?: FriendRulesRule;
-  /** From 1 to 3 for ANSWER and REVIEW, else none. */
+  /** One to three questions for ANSWER and REVIEW. Empty for other rules. */
   questions?: FriendQuestion[];
 }
 
@@ -5220,8 +5774,8 @@ export interface FriendQuestion {
   /** At most 100 characters. */
   question?: string;
   /**
-   * Only for ANSWER: the right answer, at most 100 characters. It is compared without regard to
-   * case and spaces, and no method returns it.
+   * The correct answer, at most 100 characters. Set it only for the ANSWER rule. Comparison ignores case
+   * and spaces, and the answer is never returned.
    */
   answer?: string;
 }
@@ -5231,16 +5785,16 @@ export type SetFriendRulesResponse = Record<string, never>;
 export interface SendFriendRequest {
   request_id?: string;
   user_id?: string;
-  /** Who is asking, and why; at most 100 characters. */
+  /** An optional note to the recipient, at most 100 characters. */
   text?: string;
-  /** One for each question of the person. */
+  /** One answer for each question that Rules returns, in order. */
   answers?: string[];
 }
 
 export interface SendFriendResponse {
   /**
-   * An answer is wrong, and no request was sent. After three wrong tries in 24 hours the server
-   * refuses further ones (too_large).
+   * True if an answer was wrong, so no request was sent. After three wrong attempts in 24 hours, further
+   * attempts fail with `too_many_wrong_friend_answers`.
    */
   wrong?: boolean;
 }
@@ -5277,95 +5831,104 @@ export interface TagFriendRequest {
   request_id?: string;
   user_id?: string;
   starred?: boolean;
-  /** At most 10, each of at most 32 characters: "family". */
+  /** Up to 10 tags, such as "family", of at most 32 characters each. */
   tags?: string[];
 }
 
 export type TagFriendResponse = Record<string, never>;
 
 export interface ListFriendsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ListFriendsResponse {
-  /** In the order of their user numbers. */
+  /** Sorted by user number. */
   friends?: Friend[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface ListFriendRequestsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ListFriendRequestsResponse {
-  /** In the order of their user numbers. */
+  /** Sorted by user number. */
   requests?: PendingFriend[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export type FriendChangedState =
   | 'STATE_UNSPECIFIED'
   | 'NO_FRIEND'
-  /** The user has sent them a request. */
+  /** A request to the other user is pending. */
   | 'ASKED'
-  /** They have sent the user a request: Requests returns it. */
+  /** A request from the other user is pending. Friends.Requests returns it. */
   | 'ASKS_YOU'
   | 'FRIEND';
 
-/** FriendChanged tells the user's devices what somebody is to them now. */
+/**
+ * FriendChanged is sent to a user's devices when their friendship with another user, or a request between
+ * the two, changes.
+ */
 export interface FriendChanged {
   user_id?: string;
   state?: FriendChangedState;
 }
 
-/** FriendRulesChanged tells the user's devices to get their rules again. */
+/**
+ * FriendRulesChanged is sent to a user's devices when their friend request rules change. Refetch them with
+ * Friends.Rules.
+ */
 export type FriendRulesChanged = Record<string, never>;
 
-/** FriendTagged tells the user's devices that a friend has another star or other tags: List returns them. */
+/**
+ * FriendTagged is sent to a user's devices when they change a friend's star or tags. Refetch them with
+ * Friends.List.
+ */
 export interface FriendTagged {
   user_id?: string;
 }
 
 export type FriendRulesRule =
-  /** CONFIRM, the default. */
+  /** Defaults to CONFIRM. */
   | 'RULE_UNSPECIFIED'
-  /** Everybody who asks. */
+  /** Requests are accepted automatically. */
   | 'AT_ONCE'
-  /** Everybody whom the user accepts. */
+  /** The user approves each request. */
   | 'CONFIRM'
-  /** Everybody who answers all questions right. */
+  /** Requests are accepted automatically if all answers are correct. */
   | 'ANSWER'
-  /** Everybody whom the user accepts after reading their answers. */
+  /** The user approves each request after reading the sender's answers. */
   | 'REVIEW'
-  /** Nobody new. */
+  /** All requests are rejected. */
   | 'NEVER';
 
-/** A PendingFriend is somebody who has asked the user, or whom the user has asked. */
+/** A PendingFriend is a friend request that the user has sent or received. */
 export interface PendingFriend {
   user_id?: string;
-  /** By the user; false: they have received it. */
+  /** True if the user sent the request; false if they received it. */
   sent?: boolean;
   /** Unix milliseconds. */
   at?: number;
-  /** When the request ends, in Unix milliseconds. */
+  /** When the request expires, in Unix milliseconds. */
   until?: number;
   text?: string;
-  /** To the user's questions. */
+  /** The sender's answers to the user's questions. */
   answers?: string[];
 }
 
 export interface CreateCustomRoleRequest {
   conversation_id: number;
   request_id?: string;
-  /** Up to 32 characters, and not that of another role. */
+  /** 1 to 32 characters. Must be unique in the conversation, ignoring case. */
   name?: string;
   allows?: RightKind[];
   denies?: RightKind[];
@@ -5375,7 +5938,7 @@ export interface CreateCustomRoleResponse {
   role_id?: number;
 }
 
-/** ChangeCustomRoleRequest replaces the name and both lists. */
+/** ChangeCustomRoleRequest replaces the role's `name`, `allows` and `denies`. */
 export interface ChangeCustomRoleRequest {
   conversation_id: number;
   request_id?: string;
@@ -5399,8 +5962,9 @@ export interface AssignRolesRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** Ids of custom roles. */
+  /** The IDs of the custom roles to add. */
   give?: number[];
+  /** The IDs of the custom roles to remove. */
   take?: number[];
 }
 
@@ -5410,26 +5974,35 @@ export interface SetMemberTitleRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** Up to 16 characters; empty: none. */
+  /** Up to 16 characters. An empty string clears the title. */
   title?: string;
 }
 
 export type SetMemberTitleResponse = Record<string, never>;
 
-/** RestrictMemberRequest replaces the restriction of a member. To mute somebody, deny all rights from SEND to CHANGE_INFO. */
+/**
+ * RestrictMemberRequest replaces a member's restriction. To mute a member, deny all rights from SEND to
+ * CHANGE_INFO.
+ */
 export interface RestrictMemberRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** Empty: the restriction is lifted. */
+  /** The rights to deny. An empty list lifts the restriction. */
   denies?: RightKind[];
-  /** Unix milliseconds. Less than 30 seconds or more than 366 days from now is for ever. */
+  /**
+   * When the restriction expires, in Unix milliseconds. It is permanent if this is unset, less than 30
+   * seconds away or more than 366 days away.
+   */
   until?: number;
 }
 
 export type RestrictMemberResponse = Record<string, never>;
 
-/** A MemberAttribute is something that an app stores about a member, for all who can see that member. */
+/**
+ * A MemberAttribute is an app-defined key-value pair on a member. Anyone who can see the member can read
+ * it.
+ */
 export interface MemberAttribute {
   /** 1 to 16 bytes. */
   key?: string;
@@ -5441,7 +6014,7 @@ export interface SetMemberAttributesRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** An empty value deletes one. Those that are not listed stay. */
+  /** An empty value deletes the attribute. Other attributes are unchanged. */
   attributes?: MemberAttribute[];
 }
 
@@ -5450,9 +6023,9 @@ export type SetMemberAttributesResponse = Record<string, never>;
 export interface AskToJoinRequest {
   conversation_id: number;
   request_id?: string;
-  /** Up to 500 characters for the moderators. In a tribe: the answer to its question. */
+  /** A note to the moderators, or the answer to a tribe's question. Up to 500 characters. */
   text?: string;
-  /** The token of a link that needs approval. */
+  /** Optional. The token of an invite link that requires approval. */
   link?: string;
 }
 
@@ -5467,25 +6040,25 @@ export type WithdrawJoinRequestResponse = Record<string, never>;
 
 export interface ListJoinRequestsRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface ListJoinRequestsResponse {
   requests?: JoinRequestItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface JoinRequestItem {
   user_id?: string;
-  /** Empty if the caller has blocked them, or is a minor to whom they may not write. */
+  /** Empty if the caller has blocked the requester, or is a minor who does not know them. */
   text?: string;
   /** Unix milliseconds. */
   at?: number;
-  /** Of the link with which they came. */
+  /** The name of the invite link that was used, if any. */
   link_name?: string;
 }
 
@@ -5507,13 +6080,13 @@ export interface OwnJoinRequestsResponse {
 export interface CreateInviteLinkRequest {
   conversation_id: number;
   request_id?: string;
-  /** Up to 32 characters, which only its maker and the moderators see. */
+  /** Up to 32 characters. Visible only to the link's creator and moderators. */
   name?: string;
-  /** Unix milliseconds; 0: it does not expire. */
+  /** When the link expires, in Unix milliseconds, up to 366 days ahead. Zero means never. */
   until?: number;
-  /** Up to 99,999 people; 0: any number. */
+  /** How many users can join with the link, up to 99,999. Zero means unlimited. */
   max_uses?: number;
-  /** People can only ask to join. Such a link has no max_uses. */
+  /** Users must request to join. Cannot be combined with `max_uses`. */
   needs_approval?: boolean;
 }
 
@@ -5523,27 +6096,28 @@ export interface CreateInviteLinkResponse {
 
 export interface ListInviteLinksRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface ListInviteLinksResponse {
   links?: InviteLinkItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface InviteLinkItem {
   link_id?: number;
-  /** The secret that Get, Join and AskToJoin take as `link`. Empty if the caller may not invite people. */
+  /** The secret to pass as `link` to Get, Join and AskToJoin. Empty if the caller lacks the INVITE right. */
   token?: string;
   name?: string;
-  /** User id of its maker. */
+  /** The creator's user ID. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
+  /** When the link expires, in Unix milliseconds. Zero means never. */
   until?: number;
   max_uses?: number;
   uses?: number;
@@ -5560,54 +6134,57 @@ export type RevokeInviteLinkResponse = Record<string, never>;
 
 export interface AdminLogRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
-  /** Only these; empty: all. */
+  /** The kinds of entries to return. Empty means all. */
   kinds?: AdminLogEntryWhat[];
-  /** Only what was done by this person or to them. */
+  /** If set, returns only actions performed by or on this user. */
   user_id?: string;
 }
 
 export interface AdminLogResponse {
-  /** The latest first. With a filter, a page that is not the last can be empty. */
+  /** Newest first. With a filter, a page can be empty even if more follow. */
   acts?: AdminLogEntry[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 /**
- * CustomRolesChanged is sent when a custom role was created, changed or deleted. The rights of the
- * receiver may have changed with it: ask Groups.Get.
+ * CustomRolesChanged is sent to members when a custom role is created, changed or deleted. Call Groups.Get
+ * to refresh the user's rights.
  */
 export type CustomRolesChanged = Record<string, never>;
 
 /**
- * OwnRightsChanged is sent to a member whose custom roles, title or restriction have changed: ask Groups.Get. A
- * device that misses it finds the dialog in its next sync.
+ * OwnRightsChanged is sent to a member when their custom roles, title or restriction change. Call
+ * Groups.Get for the new values. If a device misses this signal, its next sync reports the dialog as
+ * changed.
  */
 export type OwnRightsChanged = Record<string, never>;
 
-/** JoinRequestsChanged is sent to those who decide about requests to join, when one has come or gone. */
+/** JoinRequestsChanged is sent to members with the APPROVE right when a join request is created or closed. */
 export type JoinRequestsChanged = Record<string, never>;
 
 /**
- * JoinRequestEnded is in the log of a user whose request to join was approved, declined or withdrawn. If it was
- * approved, DialogJoined has come before.
+ * JoinRequestEnded is sent to a user when their join request is approved, declined or withdrawn. On
+ * approval, DialogJoined is sent first.
  */
 export interface JoinRequestEnded {
   conversation_id?: number;
 }
 
-/** CreateGroupRequest must have a request_id: the id of the group is computed from it. */
+/** CreateGroupRequest requires a `request_id`, from which the group's ID is derived. */
 export interface CreateGroupRequest {
   request_id: string;
   name?: string;
   announcement?: string;
-  /** People to invite. The rules are those of Invite. */
+  /** Users to add or invite. See Invite. */
   user_ids?: string[];
+  /** By default, all members can send and invite, and only admins can pin and change the group's info. */
   permissions?: Permissions;
+  /** Hides earlier messages from new members. */
   history_hidden?: boolean;
   /** The default is INVITED. */
   join_rule?: JoinRule;
@@ -5615,7 +6192,7 @@ export interface CreateGroupRequest {
 
 export interface CreateGroupResponse {
   conversation_id?: number;
-  /** The same as in InviteResponse. */
+  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
   user_ids?: string[];
   refused?: string[];
   invited?: string[];
@@ -5623,13 +6200,13 @@ export interface CreateGroupResponse {
 
 export interface GetGroupRequest {
   conversation_id: number;
-  /** The token of a link, for somebody who is not a member. */
+  /** An invite link token, which lets a non-member preview the conversation. */
   link?: string;
 }
 
 /**
- * GetGroupResponse contains only the type, name, announcement, number of members and how to get in if the
- * caller is not a member but may join, or may ask to.
+ * GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
+ * announcement, member count and the fields about joining.
  */
 export interface GetGroupResponse {
   conversation_id?: number;
@@ -5641,52 +6218,54 @@ export interface GetGroupResponse {
   join_rule?: JoinRule;
   /** Unix milliseconds. */
   created_at?: number;
-  /** Role of the caller; absent: they are not a member. */
+  /** The caller's rank. Unset for non-members. */
   role?: Role;
-  /** GROUP or CHANNEL. */
+  /** GROUP, CHANNEL or TRIBE. */
   type?: ConversationType;
-  /** Only in a channel: posts show who wrote them. */
+  /** Channels only: whether posts show their author. */
   signatures?: boolean;
   /**
-   * Clients must subscribe to the log of a large conversation while it is open. They receive
-   * the events of a small conversation without that.
+   * Whether the conversation is large. A large conversation sends events only to subscribed clients, so
+   * subscribe to it while it is on screen.
    */
   large?: boolean;
-  /** All that the caller may do now. */
+  /** The caller's current rights. */
   rights?: RightKind[];
   roles?: CustomRole[];
-  /** The caller. */
+  /** The caller's membership. */
   me?: GroupMember;
-  /** Only with APPROVE: open requests to join; 100 means 100 or more. */
+  /** The number of pending join requests, capped at 100. Requires APPROVE. */
   requests?: number;
-  /** The caller is not a member, and can only use AskToJoin. */
+  /** Whether the caller must use AskToJoin to become a member. */
   needs_approval?: boolean;
-  /** They have done so, and nobody has decided yet. */
+  /** Whether the caller has a pending join request. */
   requested?: boolean;
-  /** For so long moderators can read what a message said before it was edited or revoked; 0: they cannot. Tell members. */
+  /**
+   * How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
+   * means that originals are not kept. Clients should disclose this to members.
+   */
   originals_kept_ms?: number;
-  /** Of the tribe to which a group belongs; 0: none. */
+  /** The tribe that the group belongs to, or zero. */
   tribe_id?: number;
 }
 
 /**
- * GroupMembersRequest lists members in the order of their user numbers. In a channel,
- * subscribers see only the admins and the owner; admins and the owner also see the first
- * subscribers.
+ * GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
+ * subscribers see only the owner and admins, and admins see up to `subscribers_shown` subscribers.
  */
 export interface GroupMembersRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
-  /** Only admins and the owner. */
+  /** Returns only the owner and admins. */
   admins?: boolean;
 }
 
 export interface GroupMembersResponse {
   members?: GroupMember[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -5696,15 +6275,22 @@ export interface GroupMember {
   /** Unix milliseconds. */
   joined_at?: number;
   title?: string;
-  /** Ids of their custom roles. Only they and moderators see those that allow nothing, and the next three fields. */
+  /**
+   * The IDs of the member's custom roles. Roles that allow no rights are visible only to the member and
+   * moderators, as are `lapsed_roles`, `restriction` and `how`.
+   */
   roles?: number[];
-  /** Roles that they had before they left. Only their denials count, until they are taken. */
+  /**
+   * Roles that the member gave up or lost by leaving. The rights that they deny stay denied until a
+   * moderator removes the role.
+   */
   lapsed_roles?: number[];
   restriction?: Restriction;
+  /** How the member joined. */
   how?: AdmissionHow;
-  /** Only from GetMembers. */
+  /** Set only by GetMembers. */
   attributes?: MemberAttribute[];
-  /** Only from GetMembers: the caller outranks them. */
+  /** Whether the caller outranks the member. Set only by GetMembers. */
   outranked?: boolean;
 }
 
@@ -5718,48 +6304,51 @@ export interface GetGroupMembersResponse {
 }
 
 /**
- * InviteRequest names people, and the conversation `via` that the caller shares with them, if
- * that is not a direct conversation: many people let only those add them whom they know. Only an
- * admin can invite somebody whom an admin has removed.
+ * InviteRequest lists the users to add or invite. Inviting a banned user requires the BAN right, and lifts
+ * the ban.
  */
 export interface InviteRequest {
   conversation_id: number;
   request_id?: string;
   user_ids?: string[];
+  /**
+   * Optional. The ID of another conversation that the caller shares with the users, for users whose
+   * privacy settings let only acquaintances add them. Direct conversations are detected automatically.
+   */
   via?: number;
 }
 
 /**
- * InviteResponse lists the invited people who are now members, including those who already
- * were. If the caller may not see the subscribers of a channel, it does not show which of them
- * could not come back.
+ * InviteResponse reports the result for each user. If the caller cannot see a channel's subscribers, the
+ * result does not reveal who is subscribed, has left or is banned.
  */
 export interface InviteResponse {
+  /** Users who are now members, including existing members. */
   user_ids?: string[];
-  /** People whom the caller cannot invite. */
+  /** Users that the caller cannot invite. */
   refused?: string[];
-  /** People who were sent an invitation, or who did not want one: the caller does not learn which. */
+  /** Users who were sent an invitation. For privacy, this includes users whose settings discard it. */
   invited?: string[];
 }
 
 /**
- * InviteAllRequest invites all members of the conversation `via`, one page at a time. The
- * caller must be an admin there, or a member if the conversation is so small that one Invite
- * could include everybody. People whom an admin has removed are not invited.
+ * InviteAllRequest invites the members of the conversation `via`, one page per call. The caller must be a
+ * member of `via`, and needs the APPROVE right there if it has more members than a single Invite call
+ * accepts. Banned users are skipped.
  */
 export interface InviteAllRequest {
   conversation_id: number;
   request_id?: string;
   via?: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
 }
 
 export interface InviteAllResponse {
-  /** The same as in InviteResponse. */
+  /** See InviteResponse for `user_ids`, `refused` and `invited`. */
   user_ids?: string[];
   refused?: string[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
   invited?: string[];
 }
@@ -5769,13 +6358,13 @@ export interface AddedByRequest {
 }
 
 export interface AddedByResponse {
-  /** At most the latest 500. */
+  /** Limited to the 500 most recent. */
   conversation_ids?: number[];
 }
 
 export type InvitationsRequest = Record<string, never>;
 
-/** InvitationsResponse lists the invitations in the order of their conversation ids. */
+/** InvitationsResponse lists the invitations, sorted by conversation ID. */
 export interface InvitationsResponse {
   invitations?: Invitation[];
 }
@@ -5790,7 +6379,7 @@ export type DeclineInvitationResponse = Record<string, never>;
 export interface JoinRequest {
   conversation_id: number;
   request_id?: string;
-  /** The token of a link. */
+  /** Optional. An invite link token. */
   link?: string;
 }
 
@@ -5804,16 +6393,22 @@ export interface LeaveRequest {
 export type LeaveResponse = Record<string, never>;
 
 /**
- * RemoveRequest removes a person. They cannot join again until the ban is over, or somebody with the right BAN invites or unbans
- * them. People who left by themselves can join again, unless an admin removes them afterwards.
+ * RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
+ * right invites or unbans the user. Users who have already left can also be banned.
  */
 export interface RemoveRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** When the ban ends, in Unix milliseconds. Less than 30 seconds or more than 366 days from now is never. */
+  /**
+   * When the ban expires, in Unix milliseconds. The ban is permanent if this is unset, less than 30
+   * seconds away or more than 366 days away.
+   */
   until?: number;
-  /** Revoke all their messages, which may take a while. Their reactions and votes stay. The caller needs DELETE_MESSAGES. */
+  /**
+   * Also deletes all of the user's messages, asynchronously. Their reactions and votes are kept. Requires
+   * the DELETE_MESSAGES right.
+   */
   delete_messages?: boolean;
 }
 
@@ -5821,25 +6416,25 @@ export type RemoveResponse = Record<string, never>;
 
 export interface BansRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface BansResponse {
   users?: BannedUser[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface BannedUser {
   user_id?: string;
-  /** User id of the admin who removed them. */
+  /** The ID of the user who issued the ban. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
-  /** 0: for ever. */
+  /** When the ban expires, in Unix milliseconds. Zero means never. */
   until?: number;
 }
 
@@ -5851,10 +6446,7 @@ export interface UnbanRequest {
 
 export type UnbanResponse = Record<string, never>;
 
-/**
- * SetRoleRequest makes a member an admin, or an admin a member. With the role OWNER, the
- * member becomes the owner and the old owner becomes an admin.
- */
+/** SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership. */
 export interface SetRoleRequest {
   conversation_id: number;
   request_id?: string;
@@ -5865,9 +6457,8 @@ export interface SetRoleRequest {
 export type SetRoleResponse = Record<string, never>;
 
 /**
- * ChangeGroupRequest changes only the fields that are set. For the name and the announcement,
- * the caller needs CHANGE_INFO; for everything else CHANGE_SETTINGS, and each right that
- * the new permissions give or take.
+ * ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
+ * every right that the change grants or removes.
  */
 export interface ChangeGroupRequest {
   conversation_id: number;
@@ -5877,15 +6468,15 @@ export interface ChangeGroupRequest {
   permissions?: Permissions;
   history_hidden?: boolean;
   join_rule?: JoinRule;
-  /** Empty `withheld` in the permissions. */
+  /** Clears `permissions.withheld`. */
   withhold_nothing?: boolean;
 }
 
 export type ChangeGroupResponse = Record<string, never>;
 
 /**
- * DissolveRequest ends the conversation for everybody, at once and permanently. Like people
- * who have left, the members can still read what they could read before.
+ * DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
+ * to the history that they could see before.
  */
 export interface DissolveRequest {
   conversation_id: number;
@@ -5899,32 +6490,41 @@ export interface GroupCreated {
   name?: string;
 }
 
-/** MemberJoined is sent when somebody has become a member, unless the conversation is large. */
+/** MemberJoined is sent to members when a user joins. It is not sent in channels or large conversations. */
 export interface MemberJoined {
   /**
-   * `by` of the Event is the person who invited them, or the same user if they joined by
-   * themselves.
+   * The new member. The event's `by` is the user who added them, or the member if they joined on their
+   * own.
    */
   user_id?: string;
 }
 
-/** MemberLeft is sent when a member has left. It is the last event that they receive. */
+/** MemberLeft is sent when a member leaves. It is the last event that the departing member receives. */
 export interface MemberLeft {
   user_id?: string;
 }
 
-/** MemberRemoved is sent when a member was removed. It is the last event that they receive. */
+/**
+ * MemberRemoved is sent when a moderator removes a member. It is the last event that the removed member
+ * receives.
+ */
 export interface MemberRemoved {
   user_id?: string;
 }
 
-/** RoleChanged is sent when a member has another role. */
+/**
+ * RoleChanged is sent to members when a member is promoted or demoted. Channels send AdminsChanged
+ * instead.
+ */
 export interface RoleChanged {
   user_id?: string;
   role?: Role;
 }
 
-/** GroupChanged contains all properties of the group after a change. */
+/**
+ * GroupChanged is sent to members when the name, announcement or settings change. It contains all current
+ * values.
+ */
 export interface GroupChanged {
   name?: string;
   announcement?: string;
@@ -5933,31 +6533,31 @@ export interface GroupChanged {
   join_rule?: JoinRule;
 }
 
-/** GroupDissolved is the last event of a conversation for everybody in it. */
+/** GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event. */
 export type GroupDissolved = Record<string, never>;
 
-/** MembersJoined is sent instead of MemberJoined when several people join at once. */
+/** MembersJoined is sent instead of MemberJoined when several users are added at once. */
 export interface MembersJoined {
   user_ids?: string[];
 }
 
-/**
- * InvitationReceived and InvitationEnded are in the log of the invited user. An invitation ends
- * when the user declines or joins, when it is too old, or when they block the person who sent it.
- */
+/** InvitationReceived is sent to a user when they are invited to a conversation. */
 export interface InvitationReceived {
   invitation?: Invitation;
 }
 
-/** InvitationEnded is sent when an invitation of the user is no longer open. */
+/**
+ * InvitationEnded is sent to a user when their invitation is accepted, declined, canceled or expires, or
+ * when they block its sender.
+ */
 export interface InvitationEnded {
   conversation_id?: number;
 }
 
-/** An Invitation is an invitation that a user has received. */
+/** An Invitation is a user's pending invitation to a conversation. */
 export interface Invitation {
   conversation_id?: number;
-  /** User id of the person who invited them last. */
+  /** The user ID of the most recent inviter. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
@@ -5965,12 +6565,12 @@ export interface Invitation {
 
 export interface InviteGuardianRequest {
   request_id?: string;
-  /** Ends the code that the caller has, and makes a new one. */
+  /** Invalidates the current code and creates a new one. */
   renew?: boolean;
 }
 
 export interface InviteGuardianResponse {
-  /** "k7q-w2m-9dx" */
+  /** For example, "k7q-w2m-9dx". */
   code?: string;
   /** Unix milliseconds. */
   expires_at?: number;
@@ -5987,7 +6587,7 @@ export interface ShowGuardianCodeResponse {
 export interface AcceptGuardianRequest {
   request_id?: string;
   code: string;
-  /** From Consents.List. */
+  /** The purposes to allow, from Consents.List. May be empty. */
   purposes?: string[];
 }
 
@@ -5998,17 +6598,17 @@ export interface AcceptGuardianResponse {
 export type ListGuardiansRequest = Record<string, never>;
 
 export interface ListGuardiansResponse {
-  /** Of the caller. Absent: they have none. */
+  /** The caller's guardian, if any. */
   guardian?: GuardianItem;
-  /** The minors whose guardian the caller is. */
+  /** The minors for whom the caller is the guardian. */
   wards?: GuardianItem[];
 }
 
 export interface GuardianItem {
   user_id?: string;
-  /** For which the minor's data may be used, if the minor agrees, too. */
+  /** The purposes that the guardian allows. The minor must still consent to each. */
   purposes?: string[];
-  /** Since when, in Unix milliseconds. */
+  /** When the guardianship was created or last updated, in Unix milliseconds. */
   at?: number;
 }
 
@@ -6028,43 +6628,47 @@ export interface WithdrawGuardianRequest {
 export type WithdrawGuardianResponse = Record<string, never>;
 
 /**
- * GuardianChanged says that the user has a guardian, has none any more, or that the guardian has
- * changed the purposes.
+ * GuardianChanged is sent to a minor's devices when they gain or lose a guardian, or when the allowed
+ * purposes change.
  */
 export type GuardianChanged = Record<string, never>;
 
-/** WardsChanged says the same to the guardian. */
+/** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
 export type WardsChanged = Record<string, never>;
 
-/** A LivePoint is where somebody is. */
+/** A LivePoint is a user's position, with coordinates in degrees. */
 export interface LivePoint {
   latitude?: number;
   longitude?: number;
-  /** Up to 1,500; 0: not known. */
+  /** The accuracy in meters, up to 1,500. Zero means unknown. */
   accuracy_m?: number;
-  /** Degrees clockwise from north, 1 to 360; 0: not known. */
+  /** Degrees clockwise from north, 1 to 360. Zero means unknown. */
   heading?: number;
 }
 
 export interface StartLiveRequest {
   conversation_id: number;
   request_id?: string;
-  /** From 60 to max_seconds of Own. */
+  /** How long to share, from 60 to the `max_seconds` returned by Live.Own. */
   seconds?: number;
 }
 
 export interface StartLiveResponse {
-  /** Of the message. */
+  /** The seq of the live location message. */
   seq?: number;
-  /** Unix milliseconds. */
+  /** When sharing ends, in Unix milliseconds. */
   until?: number;
 }
 
 export interface MoveLiveRequest {
   conversation_id: number;
+  /** The seq returned by Start. */
   seq?: number;
   point?: LivePoint;
-  /** Up to 100,000: tell both when another who shares a live location here comes so near (CameNear); 0: do not. */
+  /**
+   * The proximity alert radius in meters, up to 100,000. When another member who is sharing comes within
+   * it, both users receive CameNear. Zero turns the alert off.
+   */
   near_m?: number;
 }
 
@@ -6089,16 +6693,16 @@ export interface ListLiveResponse {
 export interface LiveItem {
   seq?: number;
   user_id?: string;
-  /** Up to a minute older than the last LiveMoved. Missing: there is none yet, or none for the caller. */
+  /** Can lag LiveMoved by up to a minute. Unset if there is no position yet or the caller may not see it. */
   point?: LivePoint;
-  /** Of the point, in Unix milliseconds, like until. */
+  /** When `point` was reported. This and `until` are in Unix milliseconds. */
   at?: number;
   until?: number;
-  /** Only of the caller's own. */
+  /** The proximity alert radius in meters. Set only for the caller's own live location. */
   near_m?: number;
   /**
-   * Only of the caller's own: their rule SEE_LIVE and their blocks leave out everybody else for whom it is. What the
-   * others have decided does not count.
+   * Whether the caller's SEE_LIVE rule and block list hide this live location from every recipient. The
+   * recipients' own settings are not considered. Set only for the caller's own live location.
    */
   unseen?: boolean;
 }
@@ -6108,42 +6712,48 @@ export type OwnLiveRequest = Record<string, never>;
 export interface OwnLiveResponseItem {
   conversation_id?: number;
   seq?: number;
-  /** Unix milliseconds. */
+  /** When sharing ends, in Unix milliseconds. */
   until?: number;
-  /** This device says where they are. */
+  /** Whether the calling device is the one sharing the location. */
   here?: boolean;
 }
 
 export interface OwnLiveResponse {
   live?: OwnLiveResponseItem[];
-  /** That Start accepts; 0: this server has no live locations. */
+  /** The longest duration that Start accepts. Zero if live locations are disabled. */
   max_seconds?: number;
 }
 
-/** LiveMoved says where the author of a live location is. */
+/** LiveMoved carries a new position. It is sent to the members who may see the live location. */
 export interface LiveMoved {
   seq?: number;
   point?: LivePoint;
 }
 
 /**
- * CameNear tells two people who share their live locations that they are as near as one of them has asked for. It is
- * sent once for each approach, and only if each may see the other. Another near_m begins no new approach, unless
- * they have come nearer since they were told.
+ * CameNear is sent to two users who can see each other's live locations when they come within either
+ * user's `near_m`. It is sent once per approach. Changing `near_m` triggers another alert only if the
+ * users have moved closer since the last one.
  */
 export interface CameNear {
-  /** Of the one who has moved. */
+  /** The seq of the live location that moved. */
   seq?: number;
   other_seq?: number;
   metres?: number;
 }
 
-/** LiveEnded says that a live location is over, and not why. Forget its point. */
+/**
+ * LiveEnded is sent to the members who can read a live location message when sharing ends. It gives no
+ * reason. Clients should discard the last position.
+ */
 export interface LiveEnded {
   seq?: number;
 }
 
-/** OwnLiveChanged says that a live location of the user has begun or ended. Own returns them. */
+/**
+ * OwnLiveChanged is sent to the user's devices when one of the user's live locations starts or ends. Call
+ * Live.Own to get the current list.
+ */
 export type OwnLiveChanged = Record<string, never>;
 
 export interface SetDiscreetRequest {
@@ -6161,24 +6771,24 @@ export interface SetProtectedRequest {
 }
 
 export interface SetProtectedResponse {
-  /** True after `on: false` if the other person still wants it. */
+  /** Whether the conversation is now protected. It remains true while the peer has protection on. */
   protected?: boolean;
 }
 
-/**
- * ProtectionChanged is sent when somebody wants a conversation to be protected, or no longer
- * wants it.
- */
+/** ProtectionChanged is sent to a conversation's members when a member turns content protection on or off. */
 export interface ProtectionChanged {
-  /** What the author of this event wants. */
+  /** The value that the member set. */
   on?: boolean;
   /** Whether the conversation is protected now. */
   protected?: boolean;
 }
 
-/** SetInterestsRequest has no request_id: deleted tags could be guessed from the hash that recognises a retry. */
+/**
+ * SetInterestsRequest has no request_id, because the stored hash used to detect retries could reveal
+ * deleted tags.
+ */
 export interface SetInterestsRequest {
-  /** At most 20, of at most 30 characters each. */
+  /** Up to 20 tags of up to 30 characters each. */
   tags?: string[];
 }
 
@@ -6194,28 +6804,34 @@ export type PauseInterestsResponse = Record<string, never>;
 export type GetInterestsRequest = Record<string, never>;
 
 export interface GetInterestsResponse {
-  /** As they are compared: in Unicode's form NFKC and lower case, with single spaces, without a leading #, each once. */
+  /**
+   * The normalized tags: Unicode NFKC, lowercase, with whitespace collapsed and any leading # and
+   * duplicates removed.
+   */
   tags?: string[];
   paused?: boolean;
 }
 
 /**
- * InterestsChanged says that the user has changed their tags, or has turned matching on or off. It does not have the
- * tags, because events stay.
+ * InterestsChanged is sent to the user's devices when the user changes their tags, or pauses or resumes
+ * matching. It omits the tags, to keep them out of the event log.
  */
 export type InterestsChanged = Record<string, never>;
 
 export interface ShowNearbyRequest {
-  /** As H3 libraries write it: "881fb4675bfffff". Empty: the caller is shown already, and only changes for how long. */
+  /**
+   * An H3 cell in hexadecimal, such as "881fb4675bfffff". A caller who is already visible can omit it to
+   * change only the duration.
+   */
   cell?: string;
-  /** From now on; 0: three hours. */
+  /** How long to stay visible, up to `nearby_max_duration`. The default is 3 hours. */
   minutes?: number;
 }
 
 export interface ShowNearbyResponse {
-  /** What others can know: an H3 cell, to be drawn for the caller. */
+  /** The H3 cell that other users can learn. Show it to the caller on a map. */
   area?: string;
-  /** Unix milliseconds. */
+  /** When visibility ends, in Unix milliseconds. */
   until?: number;
 }
 
@@ -6225,7 +6841,7 @@ export interface MoveNearbyRequest {
 
 export interface MoveNearbyResponse {
   area?: string;
-  /** When others see it, in Unix milliseconds; 0: they do already. */
+  /** When other users will see the new area, in Unix milliseconds. Zero if they already do. */
   from?: number;
 }
 
@@ -6238,17 +6854,17 @@ export type HideNearbyResponse = Record<string, never>;
 export type NearbyStateRequest = Record<string, never>;
 
 export interface NearbyStateResponse {
-  /** The caller can show themselves: this server has the feature, and they are no minor. */
+  /** Whether the caller can opt in: the feature is enabled and the caller is an adult. */
   offered?: boolean;
-  /** Empty: they are hidden. */
+  /** The H3 cell in which the caller is visible. Empty if the caller is hidden. */
   area?: string;
-  /** Unix milliseconds, like next_at. */
+  /** When visibility ends, in Unix milliseconds. */
   until?: number;
-  /** This device says where they are. */
+  /** Whether the calling device is the one reporting the location. */
   here?: boolean;
-  /** They have moved, and others see it then. No event says so. */
+  /** When a pending move becomes visible, in Unix milliseconds. No event is sent at that time. */
   next_at?: number;
-  /** That Show accepts. */
+  /** The longest duration that Show accepts. */
   max_minutes?: number;
 }
 
@@ -6258,26 +6874,29 @@ export interface FindNearbyRequest {
 
 export interface FindNearbyResponse {
   /**
-   * The nearest first. A later page has people from further out, but may have somebody nearer, too. If people come or
-   * go between two pages, somebody may be in both or in neither.
+   * Each page is sorted nearest first. Later pages cover a wider region, but can still include closer
+   * users. If users appear or disappear between requests, a result may be repeated or skipped.
    *
-   * For a caller who is matched by Interests, the pages together have the same people: those with most shared tags first,
-   * and among equals the nearest.
+   * With interest matching on, the same users are sorted across all pages by the number of shared tags,
+   * then by distance.
    */
   people?: NearbyPerson[];
-  /** Of the next page; empty: there is none. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface NearbyPerson {
   user_id?: string;
-  /** 2, 5, 10, 25 or 50: they are no further away. It depends only on the two areas. */
+  /** An upper bound on the distance, computed from the two areas: 2, 5, 10, 25 or 50. */
   within_km?: number;
-  /** Why they come early: those of the caller's interests that they have too. */
+  /** The interests that this user shares with the caller. */
   shared?: string[];
 }
 
-/** NearbyChanged says that the user has shown or hidden themselves. It does not say where, because events stay. */
+/**
+ * NearbyChanged is sent to the user's devices when the user's nearby visibility changes. It omits the
+ * area, to keep locations out of the event log.
+ */
 export type NearbyChanged = Record<string, never>;
 
 export interface OpenPageRequest {
@@ -6293,9 +6912,9 @@ export interface GetPageRequest {
 }
 
 export interface GetPageResponse {
-  /** 0: the caller does not follow the person, or has no page yet. */
+  /** The page's ID. Zero unless the page exists and the caller owns or follows it. */
   conversation_id?: number;
-  /** The caller has asked to follow the person. */
+  /** Whether the caller has a pending follow request. */
   asked?: boolean;
 }
 
@@ -6303,14 +6922,14 @@ export interface FollowRequest {
   request_id?: string;
   user_id: string;
   /**
-   * A group that the caller shares with the person. People who share one may be allowed more. 0:
-   * none.
+   * Optional. The ID of a group that the caller shares with the user, whose privacy settings may allow
+   * more to acquaintances.
    */
   conversation_id?: number;
 }
 
 export interface FollowResponse {
-  /** 0: a request was sent, and the person decides. */
+  /** The page's ID. Zero if a follow request was sent instead. */
   conversation_id?: number;
 }
 
@@ -6322,16 +6941,16 @@ export interface UnfollowRequest {
 export type UnfollowResponse = Record<string, never>;
 
 export interface ListFollowRequestsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface ListFollowRequestsResponse {
-  /** In the order of their user numbers. */
+  /** In a stable but arbitrary order. */
   people?: PendingFollower[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -6358,47 +6977,47 @@ export type RemoveFollowerResponse = Record<string, never>;
 
 export interface ListFollowersRequest {
   user_id: string;
-  /** As in FollowRequest. */
+  /** See FollowRequest.conversation_id. */
   conversation_id?: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface ListFollowersResponse {
-  /** In the order of their user numbers. */
+  /** In a stable but arbitrary order. */
   user_ids?: string[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 export interface ListFollowedRequest {
   user_id: string;
-  /** As in FollowRequest. */
+  /** See FollowRequest.conversation_id. */
   conversation_id?: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface ListFollowedResponse {
   /** In no particular order. */
   user_ids?: string[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 /** PageOpened is the first event of a page. */
 export interface PageOpened {
-  /** Its owner. */
+  /** The page's owner. */
   user_id?: string;
 }
 
 /**
- * FollowersChanged tells the devices of a page's owner how many people follow them and have asked
- * for it. Changes of a few seconds are told together.
+ * FollowersChanged is sent to a page's owner when their number of followers or pending follow requests
+ * changes. Changes are batched for up to 3 seconds.
  */
 export interface FollowersChanged {
   followers?: number;
@@ -6406,8 +7025,8 @@ export interface FollowersChanged {
 }
 
 /**
- * A PendingFollower is somebody who waits for the owner of the page to accept them. It is not in their
- * copy, because it exists only while the owner hears of the request.
+ * A PendingFollower is a follow request that is waiting for the page owner's approval. It is excluded from
+ * the requester's data export, which would otherwise reveal whether the request was delivered.
  */
 export interface PendingFollower {
   user_id?: string;
@@ -6418,70 +7037,70 @@ export interface PendingFollower {
 export interface PinRequest {
   conversation_id: number;
   request_id?: string;
+  /** The seq of the message to pin. */
   seq?: number;
 }
 
 export interface PinResponse {
-  /** Seq of the change; 0: the message was already pinned. */
+  /** The seq of the Pinned event, or 0 if the message was already pinned. */
   seq?: number;
 }
 
-/** UnpinRequest unpins one message. Without a seq, it unpins all messages. */
 export interface UnpinRequest {
   conversation_id: number;
   request_id?: string;
+  /** The seq of the message to unpin. Zero unpins all messages. */
   seq?: number;
 }
 
 export interface UnpinResponse {
-  /** Seq of the change; 0: the message was not pinned. */
+  /** The seq of the Unpinned event, or 0 if nothing changed. */
   seq?: number;
 }
 
 export interface ListPinsRequest {
   conversation_id: number;
-  /** Returns pins of messages below this seq; 0: all pins. */
+  /** Return only messages with a lower seq. Omit it for the first page. */
   before?: number;
 }
 
 /**
- * ListPinsResponse contains the pins of the messages that the caller may see, latest message
- * first. Pins that were set while the caller was not a member are left out. A page may end
- * early so that the response does not become too large.
+ * ListPinsResponse omits messages that were pinned while the caller was not a member. A page may be cut
+ * short to limit its size.
  */
 export interface ListPinsResponse {
   pins?: PinItem[];
-  /** There are more pins: set `before` to the seq of the last one. */
+  /** Whether there are more pins. To fetch them, set `before` to the last message's seq. */
   more?: boolean;
 }
 
 export interface PinItem {
   message?: Event;
-  /** User id of the member who pinned it; empty in a tribe, and if members do not see each other. */
+  /** The user who pinned the message. Empty in a tribe, or if the caller cannot see the members. */
   by?: string;
   /** Unix milliseconds. */
   at?: number;
 }
 
-/** Pinned is sent when a message was pinned. */
+/** Pinned is sent to a conversation's members when a message is pinned. */
 export interface Pinned {
   /** Seq of the message. */
   seq?: number;
 }
 
-/** Unpinned is sent when a message is no longer pinned. */
+/** Unpinned is sent to a conversation's members when one or all messages are unpinned. */
 export interface Unpinned {
-  /** Seq of the message; 0: all messages were unpinned. */
+  /** The seq of the message, or 0 if all messages were unpinned. */
   seq?: number;
 }
 
 export interface PutPlaceRequest {
   request_id?: string;
   conversation_id: number;
-  /** Degrees. Both are rounded to five decimals, which is about a metre. */
+  /** In degrees. Both coordinates are rounded to 5 decimal places, about one meter. */
   latitude?: number;
   longitude?: number;
-  /** It goes from the map then, in Unix milliseconds, within a year; 0: never. */
+  /** When to remove the place, in Unix milliseconds, at most a year ahead. Zero means never. */
   until?: number;
 }
 
@@ -6499,23 +7118,26 @@ export interface GetPlaceRequest {
 }
 
 export interface GetPlaceResponse {
-  /** Absent: it is not on the map, or does not exist. */
+  /** Unset if the conversation does not exist, is not on the map, or is hidden from the caller. */
   place?: Place;
 }
 
 export interface AroundPlacesRequest {
-  /** The low 52 bits of an H3 cell of resolution 5: the last 13 of its hexadecimal digits. */
+  /** The low 52 bits (the last 13 hex digits) of a resolution 5 H3 cell. */
   district: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
-  /** 50 is the default and the maximum. */
+  /** The page size. The default and maximum are 50. */
   limit?: number;
 }
 
 export interface AroundPlacesResponse {
-  /** Those with most members first, roughly. One that grows or shrinks between two pages may be in both or in neither. */
+  /**
+   * Roughly ordered from most to fewest members. A place whose member count changes between requests may
+   * be repeated or skipped.
+   */
   places?: Place[];
-  /** Empty: this is the last page. A page that is short need not be. */
+  /** The cursor for the next page. Keep paging until it is empty, even after a short page. */
   cursor?: string;
 }
 
@@ -6525,7 +7147,7 @@ export interface OwnPlacesResponse {
   conversation_ids?: number[];
 }
 
-/** A Place is what everybody can know of a conversation on the map. */
+/** A Place is the public information about a conversation on the map. */
 export interface Place {
   conversation_id?: number;
   type?: ConversationType;
@@ -6533,13 +7155,13 @@ export interface Place {
   members?: number;
   latitude?: number;
   longitude?: number;
-  /** Unix milliseconds; 0: it stays. */
+  /** When the place expires, in Unix milliseconds. Zero means never. */
   until?: number;
 }
 
 /**
- * PlaceChanged says that the conversation was put on the map, moved or taken off. It does not say where, because events
- * stay: ask Places.Get.
+ * PlaceChanged is sent to a conversation's members when it is added to the map, moved or removed. It omits
+ * the coordinates to keep them out of the event log; call Places.Get for them.
  */
 export type PlaceChanged = Record<string, never>;
 
@@ -6548,28 +7170,31 @@ export interface CreatePollRequest {
   request_id?: string;
   /** Up to 300 characters. */
   question?: string;
-  /** From 1 to 12, each with up to 100 characters. */
+  /** 1 to 12 options of up to 100 characters each. */
   options?: string[];
-  /** Nobody can see who voted for which option. */
+  /** Whether the voters are hidden from everyone. */
   anonymous?: boolean;
-  /** A person can vote for more than one option. */
+  /** Whether users can select several options. Not allowed in a quiz. */
   multiple?: boolean;
-  /** The correct option, if the poll is a quiz. */
+  /** Makes the poll a quiz, and specifies the correct answer. */
   quiz?: PollQuiz;
-  /** The poll closes after this time; 0: it stays open until somebody closes it. */
+  /**
+   * The time until the poll closes automatically, up to 2,628,000 seconds (about a month). Zero keeps it
+   * open until Close is called.
+   */
   seconds?: number;
   /** As in SendRequest. */
   readers?: Readers;
-  /** Likewise. */
+  /** As in SendRequest. */
   auto_delete_seconds?: number;
 }
 
 /**
- * PollQuiz contains the correct option of a quiz and an explanation. People who have voted can
- * see it; everybody can when the poll is closed.
+ * PollQuiz contains a quiz's correct option and an explanation. It is revealed to each user after they
+ * vote, and to everyone after the poll closes.
  */
 export interface PollQuiz {
-  /** Number of the option; the first one is 1. */
+  /** The 1-based number of the correct option. */
   option?: number;
   /** Up to 200 characters. */
   explanation?: string;
@@ -6591,11 +7216,11 @@ export interface PollVoteRequest {
   request_id?: string;
   /** Seq of the poll's message. */
   seq?: number;
-  /** Numbers of the options; the first one is 1. */
+  /** The 1-based numbers of the selected options. */
   options?: number[];
 }
 
-/** Seq of the change; 0: the vote was already the same. */
+/** PollVoteResponse contains the seq of the PollVoted event, or 0 if the vote was unchanged. */
 export interface PollVoteResponse {
   seq?: number;
 }
@@ -6603,11 +7228,12 @@ export interface PollVoteResponse {
 export interface ClosePollRequest {
   conversation_id: number;
   request_id?: string;
+  /** Seq of the poll's message. */
   seq?: number;
 }
 
 export interface ClosePollResponse {
-  /** Seq of the change; 0: the poll was already closed. */
+  /** The seq of the PollClosed event, or 0 if the poll was already closed. */
   seq?: number;
 }
 
@@ -6632,28 +7258,29 @@ export interface PollItem {
   anonymous?: boolean;
   multiple?: boolean;
   quiz?: boolean;
-  /** Unix milliseconds; 0: the poll has no closing time. */
+  /** When the poll closes automatically, in Unix milliseconds, or 0 for never. */
   closes_at?: number;
   /** Numbers of the options that the caller voted for. */
   mine?: number[];
   /** Absent if the caller has left the conversation and the result has changed since. */
   result?: PollResult;
-  /** The solution of a quiz, if the caller may see it. */
+  /** A quiz's answer. Set once the caller has voted or the poll is closed. */
   solution?: PollQuiz;
 }
 
 export interface PollResult {
   /** Number of votes for each option, in the order of the options. */
   votes?: number[];
+  /** The number of users who voted. */
   voters?: number;
   closed?: boolean;
 }
 
-/** PollVotersRequest lists the people who voted in a poll that is not anonymous. */
 export interface PollVotersRequest {
   conversation_id: number;
+  /** Seq of the poll's message. */
   seq?: number;
-  /** Only people who voted for the option with this number; 0: all voters. */
+  /** Return only voters for this 1-based option. Zero means all voters. */
   option?: number;
   cursor?: string;
   limit?: number;
@@ -6661,7 +7288,7 @@ export interface PollVotersRequest {
 
 export interface PollVotersResponse {
   voters?: PollVoter[];
-  /** For the next page; empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -6671,15 +7298,15 @@ export interface PollVoter {
 }
 
 /**
- * PollVoted is sent when the result of a poll has changed. It does not contain the vote or the
- * voter: use List to get the new result.
+ * PollVoted is sent to a conversation's members when a poll's result changes. It reveals neither the vote
+ * nor the voter; call List for the new result.
  */
 export interface PollVoted {
   /** Seq of the poll's message. */
   seq?: number;
 }
 
-/** PollClosed is sent when a poll takes no more votes. */
+/** PollClosed is sent to a conversation's members when a poll is closed manually or by its timer. */
 export interface PollClosed {
   /** Seq of the poll's message. */
   seq?: number;
@@ -6687,17 +7314,17 @@ export interface PollClosed {
 
 export interface ListPostsRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default, and 50 the maximum. */
+  /** The page size, up to 50. Defaults to 20. */
   limit?: number;
-  /** Only posts with a text entity of the type "hashtag" that covers this word. Case and "#" do not matter. */
+  /** If set, returns only posts with a matching "hashtag" text entity. Case and a leading "#" are ignored. */
   hashtag?: string;
 }
 
 export interface PostsOfPersonRequest {
   user_id: string;
-  /** As in ListPostsRequest. */
+  /** See ListPostsRequest for `cursor`, `limit` and `hashtag`. */
   cursor?: string;
   limit?: number;
   hashtag?: string;
@@ -6716,16 +7343,22 @@ export interface PostAudienceRequest {
   conversation_id: number;
 }
 
-/** PostAudienceResponse has the audiences that the caller can choose, the widest first. */
+/** PostAudienceResponse lists the available audiences, widest first. */
 export interface PostAudienceResponse {
   audiences?: AudienceItem[];
 }
 
 export interface AudienceItem {
   kind?: ReadersKind;
-  /** At most so many other people could read the post now. For PUBLIC it is the number of other members, and anybody else can, too. */
+  /**
+   * The maximum number of other users who could currently read the post. For PUBLIC, it counts only
+   * members, although anyone can read the post.
+   */
   at_most?: number;
-  /** The post would also be on the open web, for search engines and people without an account. Tell the author. */
+  /**
+   * Whether the post would also be published on the web, where search engines and visitors without an
+   * account can read it. Clients should warn the author.
+   */
   on_web?: boolean;
 }
 
@@ -6734,7 +7367,7 @@ export interface ChangePostRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
-  /** Fewer readers also take back the copies that were forwarded from a page. */
+  /** The new audience. Narrowing it also deletes forwarded copies of a page's post. */
   readers?: Readers;
   comments_closed?: boolean;
 }
@@ -6743,30 +7376,30 @@ export type ChangePostResponse = Record<string, never>;
 
 export interface ViewPostsRequest {
   conversation_id: number;
-  /** At most 20. Those of posts that the caller may not read are ignored. */
+  /** Up to 20 post seqs. Posts that the caller cannot read are ignored. */
   seqs?: number[];
 }
 
 export type ViewPostsResponse = Record<string, never>;
 
 /**
- * PostChanged is sent when a post has other readers, or its comments were closed or opened. Get it again, and
- * delete your copy if you may not.
+ * PostChanged is sent when a post's audience changes or its comments are turned on or off. Clients should
+ * refetch the post, and delete their copy if it is no longer accessible.
  */
 export interface PostChanged {
-  /** Seq of the post. */
+  /** The post's seq. */
   seq?: number;
 }
 
 export interface SetStatusRequest {
   request_id?: string;
-  /** Empty: no status. */
+  /** A single line of text. An empty string clears the status. */
   status?: string;
 }
 
 export type SetStatusResponse = Record<string, never>;
 
-/** StatusChanged tells the user's devices that the status has changed. They get it with People.Get. */
+/** StatusChanged is sent to a user's devices when their status changes. Call People.Get for the new value. */
 export type StatusChanged = Record<string, never>;
 
 export type GetPrivacyRequest = Record<string, never>;
@@ -6779,7 +7412,7 @@ export interface PrivacySetting {
   act?: PrivacyAction;
   /** The chosen audience, or the default. */
   audience?: Audience;
-  /** False: it is the default. */
+  /** False if `audience` is the default. */
   chosen?: boolean;
   /** Number of exceptions. */
   exceptions?: number;
@@ -6788,14 +7421,14 @@ export interface PrivacySetting {
 export interface SetPrivacyRequest {
   request_id?: string;
   act?: PrivacyAction;
-  /** AUDIENCE_UNSPECIFIED: the default. */
+  /** AUDIENCE_UNSPECIFIED restores the default. */
   audience?: Audience;
 }
 
 export type SetPrivacyResponse = Record<string, never>;
 
 export type SetPrivacyExceptionRequestRule =
-  /** End the exception. */
+  /** Removes the exception. */
   | 'RULE_UNSPECIFIED'
   | 'ALLOWED'
   | 'REFUSED';
@@ -6811,28 +7444,28 @@ export type SetPrivacyExceptionResponse = Record<string, never>;
 
 export interface PrivacyExceptionsRequest {
   act?: PrivacyAction;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface PrivacyExceptionsResponse {
   exceptions?: PrivacyException[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
 /**
- * ExplainPrivacyRequest names a person, or an audience to which a person would belong who has
- * neither been blocked nor excepted: EVERYBODY is a stranger, FRIENDS a friend.
+ * ExplainPrivacyRequest selects the viewer: either a specific user, or a typical member of an audience
+ * with no block or exception. For example, EVERYBODY stands for a stranger, and FRIENDS for a friend.
  */
 export interface ExplainPrivacyRequest {
   user_id?: string;
   as?: Audience;
   /**
-   * A conversation that the person shares with the caller. Without it, only their direct
-   * conversation counts.
+   * A conversation that the viewer shares with the caller. If unset, only their direct conversation is
+   * considered.
    */
   conversation_id?: number;
 }
@@ -6845,7 +7478,7 @@ export interface PrivacyDecision {
   act?: PrivacyAction;
   allowed?: boolean;
   reason?: Reason;
-  /** The audience of the act. */
+  /** The action's current audience. */
   audience?: Audience;
 }
 
@@ -6864,81 +7497,84 @@ export interface UnblockRequest {
 export type UnblockResponse = Record<string, never>;
 
 export interface ListBlockedRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface ListBlockedResponse {
-  /** In the order of their user numbers. */
+  /** Sorted by user number. */
   people?: BlockedPerson[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-/** PrivacyChanged tells the user's devices that a rule has changed. They get the rules again. */
+/**
+ * PrivacyChanged is sent to a user's devices when one of their privacy settings changes. Refetch the
+ * settings with Privacy.Get.
+ */
 export interface PrivacyChanged {
   act?: PrivacyAction;
 }
 
 /**
- * PersonBlocked and PersonUnblocked are in the log of the user who has blocked somebody. The
- * other person is never told.
+ * PersonBlocked is sent to a user's own devices when they block another user. The blocked user is not
+ * notified.
  */
 export interface PersonBlocked {
   user_id?: string;
 }
 
-/** PersonUnblocked is sent to the user's own devices when they have unblocked somebody. */
+/** PersonUnblocked is sent to a user's own devices when they unblock another user. */
 export interface PersonUnblocked {
   user_id?: string;
 }
 
 export type CredentialMethod =
   | 'METHOD_UNSPECIFIED'
-  /** A code that is sent to an address. */
+  /** A code sent by email. */
   | 'MAIL'
-  /** A code that is sent to a number, or a call. */
+  /** A code sent to a phone number, or a phone call. */
   | 'PHONE'
   | 'PASSWORD'
   | 'PASSKEY'
-  /** An account of another service (OpenID Connect). */
+  /** An external account (OpenID Connect). */
   | 'PROVIDER'
-  /** A device that is signed in has approved a link. */
+  /** Approval from a device that is already signed in. */
   | 'OTHER_DEVICE'
-  /** It is asked for after all other ways except a passkey. */
+  /** The two-step verification password, required after every method except a passkey. */
   | 'SECOND_PASSWORD'
-  /** A code to this address removes the second password. It signs nobody in. */
+  /** An email address that can reset two-step verification, but cannot be used to sign in. */
   | 'RECOVERY_MAIL';
 
 export type SecurityEntryWhat =
   | 'WHAT_UNSPECIFIED'
-  /** detail: the device. */
+  /** `detail` is the device. */
   | 'SIGNED_IN'
-  /** detail: the device; empty: all others. */
+  /** `detail` is the device, or empty if all other devices were signed out. */
   | 'SIGNED_OUT'
   /** A refresh token was used twice, so its device was signed out. */
   | 'TOKEN_REUSED'
   | 'CREDENTIAL_ADDED'
   | 'CREDENTIAL_REMOVED'
-  /** Of the second password, or of a phone number that was lost. */
+  /** A reset was requested for two-step verification or a lost phone number. */
   | 'RESET_ASKED'
   | 'RESET_STOPPED'
-  /** detail: the earlier one. */
+  /** `detail` is the previous username. */
   | 'USERNAME_CHANGED'
-  /** A server key has called a method in their name in this hour. detail: the method. */
+  /** A server key called the method in `detail` on the user's behalf during this hour. */
   | 'APP_ACTED'
-  /** detail: the reason. */
+  /** `detail` is the reason. */
   | 'SUSPENDED'
   | 'REINSTATED'
   | 'CREDENTIAL_REPLACED'
-  /** It has to wait. */
+  /** An account recovery entered its waiting period. */
   | 'RECLAIM_STARTED'
   | 'RECLAIM_STOPPED'
   | 'RECLAIMED'
   | 'AGE_CORRECTED'
-  /** A server key has read the record of their questions to assistants in this hour. */
+  /** A server key read the log of the user's assistant questions during this hour. */
   | 'QUESTIONS_AUDITED';
 
 /** A Risk is a reason why a sign-in is unusual. */
@@ -6949,15 +7585,15 @@ export type SecurityEntryRisk =
   | 'AFTER_WRONG_TRIES'
   | 'AFTER_LONG_ABSENCE'
   | 'MANY_AT_ONCE'
-  /** No plane would have got there since an earlier sign-in. */
+  /** The location is too far from an earlier sign-in to reach in the time between them. */
   | 'IMPOSSIBLE_TRAVEL'
-  /** The address belongs to rented servers, a VPN or Tor. */
+  /** The IP address belongs to a hosting provider, a VPN or Tor. */
   | 'DATA_CENTRE'
-  /** The carrier says that the number has lately moved to another card. */
+  /** The carrier reports a recent SIM swap. */
   | 'NEW_SIM_CARD';
 
 /**
- * A SecurityEntry is a line in the log that people read to see whether somebody else uses their
+ * A SecurityEntry is an entry in the security log, which lets users detect unauthorized access to their
  * account.
  */
 export interface SecurityEntry {
@@ -6966,12 +7602,12 @@ export interface SecurityEntry {
   at?: number;
   detail?: string;
   method?: CredentialMethod;
-  /** Of a sign-in, without the end of the address: "203.0.113.0/24". */
+  /** The IP prefix of a sign-in, such as "203.0.113.0/24". */
   network?: string;
   risks?: SecurityEntryRisk[];
-  /** The name of the key that has done it, if one has. */
+  /** The name of the server key that performed the action, if any. */
   server_key?: string;
-  /** Where the network is, if the server knows: "Leeds, GB". */
+  /** The network's location, such as "Leeds, GB", if known. */
   city?: string;
 }
 
@@ -6981,16 +7617,20 @@ export interface ChangeProfileRequest {
   first_name?: string;
   last_name?: string;
   bio?: string;
-  /** The ref of an image that the caller has uploaded, or any text that does not begin with "kith-". */
+  /**
+   * The ref of an image that the caller uploaded, or an app-defined string, such as a URL, that does not
+   * start with "kith-". At most 512 bytes.
+   */
   avatar?: string;
   /**
-   * In the user's own words. Clients show "woman", "man" and "non-binary" in the language of the
-   * reader.
+   * Free text of at most 40 characters. Clients should translate the values "woman", "man" and
+   * "non-binary".
    */
   gender?: string;
   /**
-   * The number with which the caller signs in, to show it (SEE_NUMBER). Without this, the server has only
-   * a hash of it. It is removed when the number is not theirs any more.
+   * The phone number to show to the SEE_NUMBER audience. It must be the number that the caller signs in
+   * with, and is cleared when that changes. Unless this is set, the server stores only a hash of the
+   * number.
    */
   phone_number?: string;
 }
@@ -7020,8 +7660,8 @@ export interface FindNameResponse {
 }
 
 /**
- * ProfileChanged tells the user's other devices that the profile has changed. They get it
- * again with People.Get.
+ * ProfileChanged is sent to a user's devices when their profile or username changes. Refetch the profile
+ * with People.Get.
  */
 export type ProfileChanged = Record<string, never>;
 
@@ -7030,28 +7670,29 @@ export type PushAddressProvider =
   | 'WEB_PUSH'
   | 'FCM'
   | 'APNS'
-  /** Any other vendor: the tenant's own server gets the token and the notification. */
+  /** For other vendors. The token and notification are sent to the tenant's backend. */
   | 'WEBHOOK';
 
-/** A PushAddress says where the notifications for a device are sent. */
+/** A PushAddress is the destination of a device's notifications. */
 export interface PushAddress {
   provider?: PushAddressProvider;
-  /** At most 2,048 bytes. For WEB_PUSH, the endpoint of the subscription. */
+  /** Up to 2,048 bytes. For WEB_PUSH, the subscription's endpoint URL. */
   token?: string;
-  /** Only for WEB_PUSH: the keys of the subscription, in base64url, as PushSubscription.toJSON() has them. */
+  /** For WEB_PUSH, the base64url `keys.p256dh` from PushSubscription.toJSON(). */
   p256dh?: string;
+  /** For WEB_PUSH, the base64url `keys.auth` from PushSubscription.toJSON(). */
   auth?: string;
 }
 
 export type GetPushRequest = Record<string, never>;
 
 export interface GetPushResponse {
-  /** Those that Register accepts. */
+  /** The providers that Register accepts. */
   providers?: PushAddressProvider[];
   /** The applicationServerKey for PushManager.subscribe, in base64url. */
   vapid_key?: string;
   settings?: PushSettings;
-  /** Of the calling device's token; PROVIDER_UNSPECIFIED: it has none. */
+  /** The provider of the calling device's token. Unspecified if it has none. */
   registered?: PushAddressProvider;
 }
 
@@ -7098,70 +7739,74 @@ export interface GetNotifyAllResponse {
 }
 
 /**
- * PushChanged is sent when the user's settings for notifications have changed, or a device has lost its token.
- * Push.Get returns the new state.
+ * PushChanged is sent to the user's devices when the notification settings change or a push token is
+ * deleted. Call Push.Get to get the new state.
  */
 export type PushChanged = Record<string, never>;
 
-/** PushRegistered is sent when a device of the user has got a new token. */
+/** PushRegistered is sent to the user's devices when one of them registers or renews a push token. */
 export interface PushRegistered {
   device_id?: string;
 }
 
-/** PushDue wakes the part of the server that sends notifications. Clients ignore it. */
+/** PushDue wakes the server's push service when a notification is ready to send. Clients can ignore it. */
 export type PushDue = Record<string, never>;
 
-/** PushGivenUp says that a notification for one of the user's devices is not tried any more. Clients can ignore it. */
+/** PushGivenUp is emitted when the server drops an undelivered notification. Clients can ignore it. */
 export type PushGivenUp = Record<string, never>;
 
 export type PushSettingsPreview =
-  /** The sender and the text. */
+  /** Show the sender and the text. */
   | 'PREVIEW_UNSPECIFIED'
-  /** The sender, and "New message". */
+  /** Show the sender and "New message". */
   | 'SENDER'
-  /** Only "New message". */
+  /** Show only "New message". */
   | 'NOTHING';
 
 /**
- * PushSettings say of what a person is notified. The zero values are the defaults. Requests of strangers and hidden
- * dialogs are never pushed, and where the person is discreet, a notification says only that there is a message.
+ * PushSettings are a user's notification preferences. The zero values are the defaults. Message requests
+ * and hidden chats are never pushed. In a chat where the user is discreet, notifications show neither
+ * sender nor text.
  */
 export interface PushSettings {
-  /** Only security alerts are pushed. They ignore all settings except the language. */
+  /** Turns off everything except security alerts, which ignore all settings but `language`. */
   off?: boolean;
-  /** Types of conversation whose messages are not pushed, as if each were muted. THREAD: answers to their posts and comments. */
+  /**
+   * The conversation types to mute. THREAD mutes comments on the user's posts and replies to the user's
+   * comments.
+   */
   muted_types?: ConversationType[];
   preview?: PushSettingsPreview;
-  /** A mute also holds for messages that mention them. */
+  /** If true, mentions in muted chats are not pushed either. */
   mute_mentions?: boolean;
   /**
-   * Quiet hours, in minutes after midnight, below 1,440. Nothing is pushed from `quiet_from` until `quiet_until`, which may
-   * be on the next day. If both are the same, there are none.
+   * The start of quiet hours, in minutes after midnight (0 to 1,439). Notifications are suppressed until
+   * `quiet_until`, which may fall on the next day. Equal values disable quiet hours.
    */
   quiet_from?: number;
   quiet_until?: number;
-  /** Of the quiet hours: "Europe/Berlin". Empty: UTC. */
+  /** The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC. */
   time_zone?: string;
-  /** Of words like "New message": "en", "ru" or "zh". Empty: "en". */
+  /** The language of phrases such as "New message": "en" (default), "ru" or "zh". */
   language?: string;
 }
 
 /**
- * ReactRequest contains all reactions of the caller to a message. They replace the earlier
- * ones; without emoji, the caller's reactions are removed. The server stores and returns each emoji
- * in its fully-qualified form (UTS 51), so variation selectors do not matter. Skin tones do.
+ * ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
+ * fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
+ * reactions.
  */
 export interface ReactRequest {
   conversation_id: number;
   request_id?: string;
-  /** Of the message. It must be set. */
+  /** The seq of the message. Required. */
   seq?: number;
-  /** All of the caller's reactions to it; empty: remove them. */
+  /** The caller's complete set of reactions. An empty list removes them all. */
   emoji?: string[];
 }
 
 export interface ReactResponse {
-  /** Of the change; 0: the caller's reactions were already the same. */
+  /** The seq at which the change took effect, or 0 if nothing changed. */
   seq?: number;
 }
 
@@ -7171,8 +7816,8 @@ export interface ListReactionsRequest {
 }
 
 /**
- * ListReactionsResponse contains the requested messages that the caller may see and that have
- * reactions. It leaves out messages whose reactions changed while the caller was not a member.
+ * ListReactionsResponse contains the requested messages that are visible to the caller and have reactions.
+ * It omits reactions that changed while the caller was not a member.
  */
 export interface ListReactionsResponse {
   messages?: MessageReactions[];
@@ -7181,7 +7826,7 @@ export interface ListReactionsResponse {
 export interface MessageReactions {
   /** Seq of the message. */
   seq?: number;
-  /** In the order in which they were first used. */
+  /** Ordered by each emoji's first use. */
   counts?: ReactionCount[];
   /** The caller's reactions. */
   mine?: string[];
@@ -7190,17 +7835,17 @@ export interface MessageReactions {
 export interface ReactionCount {
   emoji?: string;
   count?: number;
-  /** Up to three people who used this emoji; empty if members do not see each other. */
+  /**
+   * Up to 3 users who reacted with this emoji. Empty for tribe posts and comments, or if the caller cannot
+   * see the members.
+   */
   user_ids?: string[];
 }
 
-/**
- * ReactionActorsRequest lists the people who reacted to a message. If `emoji` is empty, it
- * lists people with any reaction.
- */
 export interface ReactionActorsRequest {
   conversation_id: number;
   seq?: number;
+  /** Return only users who reacted with this emoji. Empty means any emoji. */
   emoji?: string;
   cursor?: string;
   limit?: number;
@@ -7208,7 +7853,7 @@ export interface ReactionActorsRequest {
 
 export interface ReactionActorsResponse {
   actors?: ReactionActor[];
-  /** For the next page; empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -7220,15 +7865,18 @@ export interface ReactionActor {
 }
 
 /**
- * Reacted is sent when the reactions to a message have changed. The reactions themselves are
- * in rows, not in events, so that nothing remains of a reaction that was removed.
+ * Reacted is sent to a conversation's members when a message's reactions change. It omits the emoji, so
+ * that removed reactions are not kept in the log. Get the counts from ReactionCountsChanged or List.
  */
 export interface Reacted {
   /** Seq of the message. */
   seq?: number;
 }
 
-/** ReactionCountsChanged contains the new counts after a Reacted event, for clients that are connected. */
+/**
+ * ReactionCountsChanged sends the new counts to connected members after a Reacted event, if every member
+ * can see the message.
+ */
 export interface ReactionCountsChanged {
   /** Seq of the message. */
   seq?: number;
@@ -7239,7 +7887,7 @@ export interface SetReminderRequest {
   request_id?: string;
   conversation_id?: number;
   seq?: number;
-  /** Unix milliseconds, at most 366 days ahead. A time that has passed means now. */
+  /** The due time in Unix milliseconds, at most 366 days ahead. A past time fires immediately. */
   at?: number;
 }
 
@@ -7264,39 +7912,42 @@ export interface ReminderItem {
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** Its time has come. */
+  /** Whether the reminder has fired. */
   due?: boolean;
-  /** Absent if the message is gone, if the caller may not read it any more, or if they have hidden its dialog. */
+  /** Absent if the message was deleted, is no longer readable, or is in a hidden dialog. */
   quote?: Quote;
 }
 
-/** RemindersChanged is sent when the user has set or cancelled a reminder. Reminders.List returns the new state. */
+/**
+ * RemindersChanged is sent to a user's devices when a reminder is set or canceled. Call Reminders.List for
+ * the new state.
+ */
 export type RemindersChanged = Record<string, never>;
 
-/** ReminderDue is sent when the time of a reminder has come. */
+/** ReminderDue is sent to a user's devices when a reminder is due. */
 export interface ReminderDue {
   conversation_id?: number;
-  /** Of the message. */
+  /** The seq of the message. */
   seq?: number;
 }
 
-/** RoomInfo has what everybody in a room knows about it. */
+/** RoomInfo contains the details of a room that all occupants can see. */
 export interface RoomInfo {
   conversation_id?: number;
   name?: string;
   announcement?: string;
-  /** How many people may be there at once. The owner and admins get in also if it is full. */
+  /** The maximum number of occupants. Admins and the owner can enter a full room. */
   seats?: number;
-  /** Only the owner, admins and those on the allow-list may speak. */
+  /** If true, only the owner, admins and allowlisted users can send messages. */
   muted_all?: boolean;
 }
 
-/** CreateRoomRequest must have a request_id: the id of the room is computed from it. */
+/** CreateRoomRequest requires a request_id, from which the room's ID is derived. */
 export interface CreateRoomRequest {
   request_id: string;
   name?: string;
   announcement?: string;
-  /** 0: as many as the policy allows. */
+  /** The maximum number of occupants, at least 2. Zero means the policy's limit. */
   seats?: number;
 }
 
@@ -7310,13 +7961,13 @@ export interface GetRoomRequest {
 
 export interface GetRoomResponse {
   room?: RoomInfo;
-  /** How many are there now. */
+  /** The current number of occupants. */
   people?: number;
-  /** Of the caller. */
+  /** The caller's status. */
   status?: RoomStatusKind;
-  /** When the caller may speak again, in Unix milliseconds; 0: no time is set. */
+  /** When the caller's mute expires, in Unix milliseconds. Zero if there is no timed mute. */
   until?: number;
-  /** The role that the caller can accept. */
+  /** The role offered to the caller, if any. */
   offered?: RoomStatusKind;
 }
 
@@ -7326,7 +7977,7 @@ export interface ChangeRoomRequest {
   request_id?: string;
   name?: string;
   announcement?: string;
-  /** As in CreateRoomRequest. Who is there may stay. */
+  /** As in CreateRoomRequest. Lowering it does not remove occupants. */
   seats?: number;
   muted_all?: boolean;
 }
@@ -7341,19 +7992,19 @@ export interface DissolveRoomRequest {
 export type DissolveRoomResponse = Record<string, never>;
 
 export interface OwnRoomsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** 20 is the default and the maximum. */
+  /** The page size. The default and maximum is 20. */
   limit?: number;
 }
 
 export interface OwnRoomsResponse {
   rooms?: GetRoomResponse[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-/** When a room is busy or a connection is slow, low messages are refused or dropped first, and high ones last. */
+/** When a room is busy or a connection is slow, low-priority messages are rejected or dropped first. */
 export type SendToRoomRequestPriority =
   /** Normal. */
   | 'PRIORITY_UNSPECIFIED'
@@ -7371,18 +8022,18 @@ export type SendToRoomResponse = Record<string, never>;
 
 export interface RoomPeopleRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** 100 is the default and the maximum. */
+  /** The page size. The default and maximum is 100. */
   limit?: number;
 }
 
 export interface RoomPeopleResponse {
-  /** Only admins see other statuses than ADMIN and OWNER. */
+  /** Statuses other than ADMIN and OWNER are visible only to admins and the owner. */
   people?: RoomStatus[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
-  /** Of all who are there. */
+  /** The total number of occupants, including hidden ones. */
   count?: number;
 }
 
@@ -7390,9 +8041,9 @@ export interface SetRoomStatusRequest {
   conversation_id: number;
   request_id?: string;
   user_id?: string;
-  /** KIND_UNSPECIFIED: they are like everybody else. */
+  /** KIND_UNSPECIFIED clears the status. */
   kind?: RoomStatusKind;
-  /** Only with MUTED: for how long, up to 366 days; 0: until it is lifted. */
+  /** For MUTED, the duration, up to 366 days. Zero mutes indefinitely. */
   seconds?: number;
 }
 
@@ -7401,7 +8052,7 @@ export type SetRoomStatusResponse = Record<string, never>;
 export interface AnswerRoomOfferRequest {
   conversation_id: number;
   request_id?: string;
-  /** The role that was offered; KIND_UNSPECIFIED: they decline. */
+  /** The offered role to accept it, or KIND_UNSPECIFIED to decline. */
   accept?: RoomStatusKind;
 }
 
@@ -7409,15 +8060,15 @@ export type AnswerRoomOfferResponse = Record<string, never>;
 
 export interface RoomStatusesRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. Defaults to the policy's maximum. */
   limit?: number;
 }
 
 export interface RoomStatusesResponse {
   people?: RoomStatus[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -7426,7 +8077,7 @@ export interface SetRoomAttributeRequest {
   request_id?: string;
   /** 1 to 128 characters, without control characters. */
   key?: string;
-  /** Up to 4,096 characters; empty: the attribute is deleted. */
+  /** Up to 4,096 characters. An empty value deletes the attribute. */
   value?: string;
 }
 
@@ -7434,47 +8085,54 @@ export type SetRoomAttributeResponse = Record<string, never>;
 
 export interface RoomAttributesRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Empty for the first page. */
   cursor?: string;
 }
 
 export interface RoomAttributesResponse {
   attributes?: RoomAttribute[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-/** RoomMessage is a message in a room. Nobody can get it later. */
+/** RoomMessage delivers a message to a room's current occupants. It cannot be retrieved later. */
 export interface RoomMessage {
-  /** Empty: the tenant's server. */
+  /** The sender. Empty if the app's backend sent the message. */
   user_id?: string;
   content?: Content;
   priority?: SendToRoomRequestPriority;
-  /** Of the speaker, if they are an admin or the owner. */
+  /** The sender's role, if they are an admin or the owner. */
   role?: Role;
 }
 
-/** RoomOccupancy says that people have come or gone. It is sent at most once a second, and names nobody: call Rooms.People. */
+/**
+ * RoomOccupancy is sent to a room's occupants when users enter or leave, at most once per second. It
+ * contains only counts; call Rooms.People for the list.
+ */
 export interface RoomOccupancy {
-  /** How many are there now. */
+  /** The current number of occupants. */
   people?: number;
-  /** Since the last RoomOccupancy. */
+  /** The number of users who entered since the previous RoomOccupancy. */
   came?: number;
+  /** The number of users who left since the previous RoomOccupancy. */
   went?: number;
 }
 
-/** RoomChanged contains a room after a change. */
+/** RoomChanged is sent to a room's occupants when its details change. */
 export interface RoomChanged {
   room?: RoomInfo;
 }
 
-/** RoomAttributeSet contains an attribute after a change. Without a value it was deleted. */
+/**
+ * RoomAttributeSet is sent to a room's occupants when an attribute changes. An empty value means that it
+ * was deleted.
+ */
 export interface RoomAttributeSet {
   key?: string;
   value?: string;
 }
 
-/** RoomStatusChanged tells somebody who is in a room their new status. */
+/** RoomStatusChanged is sent to an occupant when their own status changes or they are offered a role. */
 export interface RoomStatusChanged {
   kind?: RoomStatusKind;
   /** As in RoomStatus. */
@@ -7486,136 +8144,152 @@ export type RoomStatusKind =
   | 'KIND_UNSPECIFIED'
   | 'BANNED'
   | 'MUTED'
-  /** They may speak while all are muted. */
+  /** Allowlisted: can send messages even if `muted_all` is set. */
   | 'ALLOWED'
   | 'ADMIN'
   | 'OWNER';
 
-/** A RoomStatus sets somebody apart in a room, whether they are there or not. A person has at most one. */
+/**
+ * A RoomStatus is a user's role or restriction in a room. It persists after the user leaves. Each user has
+ * at most one.
+ */
 export interface RoomStatus {
   user_id?: string;
   kind?: RoomStatusKind;
-  /** Only with MUTED: when it ends, in Unix milliseconds; 0: when it is lifted. */
+  /** For MUTED, when the mute expires, in Unix milliseconds. Zero means never. */
   until?: number;
   /** Unix milliseconds. */
   since?: number;
-  /** ADMIN or OWNER: they were asked to be that, and have not answered. */
+  /** ADMIN or OWNER, if the user has a pending offer of that role. */
   offered?: RoomStatusKind;
 }
 
-/** A RoomAttribute is a value that an app keeps with a room. */
+/** A RoomAttribute is an app-defined key-value pair on a room. */
 export interface RoomAttribute {
   key?: string;
   value?: string;
 }
 
 export type SearchFilterKind =
-  /** Any. */
+  /** Any kind of message. */
   | 'KIND_UNSPECIFIED'
-  /** Also albums and posts with one. */
+  /** Includes albums and posts that contain an image. */
   | 'IMAGE'
-  /** The same. */
+  /** Includes albums and posts that contain a video. */
   | 'VIDEO'
   | 'VOICE'
   | 'FILE'
-  /** Also texts with one. */
+  /** Includes text messages that contain a link. */
   | 'LINK'
   | 'LOCATION';
 
-/** SearchFilter says which messages are wanted. They must meet all of it, and it must not be empty. */
+/**
+ * SearchFilter selects the messages that match all of its fields. At least one of `words`, `from` and
+ * `kind` is required.
+ */
 export interface SearchFilter {
   /**
-   * Up to 256 characters, in up to 16 words. They are looked for in texts, captions, names of files, and titles of links,
-   * without regard to capitals and accents.
+   * The query: up to 16 words and 256 characters. It is matched against message text, captions, file names
+   * and link titles, ignoring case and accents.
    *
-   * An English or Russian word also finds its other forms, and a word of three letters or more finds those that begin with it.
-   * Chinese, Japanese, Korean and Thai are found anywhere in a sentence. Words in "quotation marks" must stand exactly so.
-   * Only if nothing is found, one typo is forgiven in each word of four letters or more, but not in its first letter.
+   * English and Russian words also match their inflected forms, and words of 3 or more letters match as
+   * prefixes. Chinese, Japanese, Korean and Thai text matches anywhere in a sentence. Use "quotation
+   * marks" for an exact phrase. If nothing matches, the search is retried allowing one typo, after the
+   * first letter, in each word of 4 or more letters.
    */
   words?: string;
-  /** User id of the author. */
+  /** The author's user ID. */
   from?: string;
-  /** Unix milliseconds: at or after this time. */
+  /** Matches messages sent at or after this time, in Unix milliseconds. */
   since?: number;
-  /** Unix milliseconds: before this time; 0: up to now. */
+  /** Matches messages sent before this time, in Unix milliseconds. Zero means no limit. */
   before?: number;
   kind?: SearchFilterKind;
-  /** Of tribes and pages only the posts. */
+  /** If true, searches only the posts of tribes and pages. */
   without_comments?: boolean;
 }
 
 export interface SearchMessagesRequest {
   filter?: SearchFilter;
-  /** From the previous page, with the same `filter`; empty: the first. */
+  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
   cursor?: string;
-  /** The default is 20, the maximum 50. */
+  /** The page size. Default 20, maximum 50. */
   limit?: number;
 }
 
 export interface SearchWithinRequest {
   conversation_id: number;
   filter?: SearchFilter;
-  /** As in SearchMessagesRequest. */
+  /** The cursor from the previous page of the same `filter`. Omit it for the first page. */
   cursor?: string;
+  /** The page size. Default 20, maximum 50. */
   limit?: number;
 }
 
 export interface SearchMessagesResponse {
   found?: FoundMessage[];
-  /** Empty: there is no more. In a very long history a page may be short, or even empty, and still have a cursor. */
+  /**
+   * The cursor for the next page. In a very long history, a page can be short or empty, so keep paging
+   * until the cursor is empty.
+   */
   cursor?: string;
-  /** Nothing has these words, so these are messages with similar ones. */
+  /** Whether the results are approximate matches, because nothing matched exactly. */
   fuzzy?: boolean;
-  /** About so many of the caller's messages were not searched, because the index is behind or is being built. Try again later. */
+  /**
+   * The approximate number of messages that were skipped because they are not indexed yet. If nonzero,
+   * retry later for complete results.
+   */
   unindexed?: number;
-  /** Search.Messages has left out the comments on older posts. Search.Within finds them. */
+  /** Whether comments on older posts were skipped. Use Search.Within to search them. */
   older_comments?: boolean;
 }
 
 /**
- * A FoundMessage says where a message is, and has a piece of it. Messages.History with `around` returns the whole. If `comment`
- * is set, conversation_id and seq are those of the post, and all else is about the comment.
+ * A FoundMessage is a search result with an excerpt. To load the full message, call Messages.History with
+ * `around`. If `comment` is set, `conversation_id` and `seq` identify the post, and the other fields
+ * describe the comment.
  */
 export interface FoundMessage {
   conversation_id?: number;
   seq?: number;
   /** Unix milliseconds. */
   at?: number;
-  /** User id of the author; empty: it has none. */
+  /** The author's user ID. Empty if the message has no author. */
   by?: string;
   kind?: SearchFilterKind;
-  /** Up to 160 characters around the first word that was found, with "…" where it is cut. */
+  /** Up to 160 characters around the first match, with "…" marking truncation. */
   excerpt?: string;
+  /** Up to 16 ranges of `excerpt` to highlight. */
   words?: FoundWord[];
-  /** The words are not those of `by`. */
+  /** Whether `by` forwarded the message rather than wrote it. */
   forwarded?: boolean;
-  /** A model has written them. Clients must show that. */
+  /** Whether a model wrote the message. Clients must label such messages. */
   generated?: boolean;
-  /** Seq of a comment in the thread of the post; 0: the message itself was found. */
+  /** The comment's seq in its thread. Zero if the result is not a comment. */
   comment?: number;
-  /** With `comment`. */
+  /** For a comment, the ID of its thread. */
   thread_id?: number;
-  /** With `comment`: the time of its post, by which it is ordered, in Unix milliseconds. */
+  /** For a comment, the time of its post in Unix milliseconds, which determines the sort order. */
   post_at?: number;
 }
 
-/** A FoundWord is a part of an excerpt that was looked for. It counts UTF-16 units, as TextEntity does. */
+/** A FoundWord is a matching range in an excerpt, measured in UTF-16 code units like TextEntity. */
 export interface FoundWord {
   offset?: number;
   length?: number;
 }
 
 export interface SearchNamesRequest {
-  /** Each must begin a word of the name, or the username. A typo is forgiven if nothing else is found. */
+  /** Each word must be a prefix of the username or of a word in the name. If nothing matches, one typo is allowed. */
   words?: string;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
 }
 
 export interface SearchNamesResponse {
   people?: PersonItem[];
   conversations?: FoundConversation[];
-  /** Empty: there is no more. A page looks at up to 1,000 names, and may have none of them. */
+  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
   cursor?: string;
 }
 
@@ -7628,30 +8302,31 @@ export interface FoundConversation {
 
 export interface SearchMembersRequest {
   conversation_id?: number;
-  /** Each must begin a word of the name, or the username. */
+  /** Each word must be a prefix of the username or of a word in the name. */
   words?: string;
   cursor?: string;
 }
 
 export interface SearchMembersResponse {
   people?: PersonItem[];
-  /** As in SearchNamesResponse. */
+  /** Empty on the last page. Each page scans up to 1,000 names and may have no matches. */
   cursor?: string;
 }
 
 export type FrequentRequest = Record<string, never>;
 
 export interface FrequentResponse {
-  /** Up to 30, the most frequent first. */
+  /** Up to 30 direct chats, most frequent first. */
   people?: FrequentDialog[];
-  /** The same for groups, channels and tribes. */
+  /** Up to 30 groups, channels and tribes, most frequent first. */
   groups?: FrequentDialog[];
+  /** Whether the caller has turned the list off with SetFrequent. */
   off?: boolean;
 }
 
 export interface FrequentDialog {
   conversation_id?: number;
-  /** Only of a person: their user id. */
+  /** For a direct chat, the other user's ID. */
   peer?: string;
 }
 
@@ -7669,13 +8344,13 @@ export interface ForgetFrequentRequest {
 
 export type ForgetFrequentResponse = Record<string, never>;
 
-/** An Installation is the app that signs in. */
+/** An Installation identifies the app installation that is signing in. */
 export interface Installation {
-  /** Empty: the only one that has accounts, or whose sign_in.url has this host. */
+  /** Optional if only one tenant has built-in sign-in, or if the host matches its `sign_in.url`. */
   tenant?: string;
   /**
-   * 22 to 128 random characters, which the app chooses once and shows to nobody. The id of the device
-   * is computed from them. Challenges and refresh tokens work only together with them.
+   * 22 to 128 random characters that the app generates once and keeps private. The device ID is derived
+   * from this secret, and challenges and refresh tokens are bound to it.
    */
   secret?: string;
   model?: string;
@@ -7685,23 +8360,23 @@ export interface Installation {
 
 /** A Proof is the answer to a challenge, or a password. */
 export interface Proof {
-  /** Empty: the answer is a password. */
+  /** Empty if the answer is a password. */
   challenge?: string;
   /**
-   * The code; the JSON of the PublicKeyCredential; the address to which the provider has returned;
-   * nothing for a link; or the password.
+   * The verification code, the PublicKeyCredential as JSON, the provider's redirect URL, or the password.
+   * Empty for a QR code sign-in.
    */
   answer?: string;
-  /** With a password as the first proof: a username, a mail address or a phone number. */
+  /** For a password sign-in, the username, email address or phone number. */
   name?: string;
 }
 
 export interface Tokens {
   user_id?: string;
   access_token?: string;
-  /** Seconds for which the access token is valid. */
+  /** The access token's lifetime, in seconds. */
   expires_in?: number;
-  /** Empty if it is in a cookie. */
+  /** Empty if the refresh token was set as a cookie. */
   refresh_token?: string;
 }
 
@@ -7714,10 +8389,10 @@ export interface SignInMethodsResponse {
   sms?: boolean;
   call?: boolean;
   passkeys?: boolean;
-  /** A username and a password are enough for a new account. */
+  /** True if users can sign up with only a username and password. */
   password_sign_up?: boolean;
   providers?: ProviderItem[];
-  /** Of the web client. Passkeys and providers work there. */
+  /** The web client's URL, which is the origin for passkeys and provider redirects. */
   url?: string;
   /** On a development server: the path of the page that shows the codes. */
   codes?: string;
@@ -7732,14 +8407,17 @@ export interface SendCodeRequest {
   installation?: Installation;
   /** An email address, or a phone number with a plus sign, as the user typed it. */
   to?: string;
-  /** Call the number instead. The code is the last six digits of the caller's. */
+  /** Places a call instead of sending an SMS. The code is the last 6 digits of the caller ID. */
   call?: boolean;
-  /** en, ru or zh. */
+  /** The language of the message: "en" (the default), "ru" or "zh". */
   language?: string;
-  /** From SecondFactor, for a code to the recovery address. Then strangers cannot have used its codes up. */
+  /**
+   * The ticket from SecondFactor, when sending a code to the recovery email. It gives the request a
+   * separate attempt limit that strangers cannot exhaust.
+   */
   ticket?: string;
   /**
-   * The ALTCHA payload for the previous reply's proof_of_work: the JSON {"challenge": …, "solution": …}
+   * The ALTCHA payload for the previous response's proof_of_work: the JSON {"challenge": …, "solution": …}
    * in base64. It is valid once, for five minutes, with the same installation and recipient.
    */
   proof_of_work?: string;
@@ -7747,15 +8425,15 @@ export interface SendCodeRequest {
 
 export interface SendCodeResponse {
   challenge?: string;
-  /** Seconds. */
+  /** The challenge's lifetime, in seconds. */
   expires_in?: number;
-  /** Seconds until this device can have another code. */
+  /** Seconds until this device can request another code. */
   retry_in?: number;
-  /** How the calling number begins. */
+  /** For a call, the prefix of the calling number. */
   caller?: string;
   /**
-   * Too many codes were asked for today. This one has 16 digits, and is never a call. It may have been sent
-   * up to six hours ago.
+   * True if the recipient's daily limit of short codes is reached, so the code has 16 digits. A long code
+   * is never delivered by call, and may have been sent up to 6 hours ago.
    */
   long_code?: boolean;
   /**
@@ -7780,7 +8458,7 @@ export interface UsePasskeyResponse {
 export interface UseProviderRequest {
   installation?: Installation;
   provider?: string;
-  /** One of the provider's return_urls. Default: the web client. */
+  /** One of the provider's `return_urls`. Defaults to the web client. */
   return_to?: string;
 }
 
@@ -7801,29 +8479,34 @@ export interface FinishSignInRequest {
   installation?: Installation;
   proof?: Proof;
   /**
-   * From SecondFactor. The proof is then the second password, a passkey, or a code that was sent to the
-   * recovery address.
+   * The ticket from SecondFactor. When it is set, `proof` must be the second password, a passkey, or a
+   * code sent to the recovery email.
    */
   ticket?: string;
-  /** Create an account: with a username and a password, or for a number whose account is dormant. */
+  /**
+   * Creates a new account. Required to sign up with a username and password, or with a phone number that
+   * belongs to a dormant account.
+   */
   sign_up?: boolean;
-  /** For pages: put the refresh token into a cookie that scripts cannot read. */
+  /** For browsers: returns the refresh token in an HttpOnly cookie. */
   cookie?: boolean;
   request_id?: string;
   /**
-   * Take the account back from a thief. The proof must be for its anchor (see Credentials), which comes back if it
-   * has left in the last week. All other devices are signed out, all other ways to sign in are removed, a deletion
-   * that waits is called off, and what was scheduled is not sent. A second password that is a week old is asked for, and stays. If this device has to
-   * wait, the rest waits with it: see reclaim in Credentials.List.
+   * Recovers a compromised account. The proof must be for the recovery credential (see Credentials), which
+   * is restored if it was recently removed. Recovery signs out all other devices, removes all other
+   * sign-in methods, and cancels scheduled messages and any pending account deletion.
+   *
+   * A second password older than `account_reclaim_window` is still required, and is kept. If this device
+   * is not yet trusted, recovery completes after a delay; see `reclaim` in Credentials.List.
    */
   reclaim?: boolean;
-  /** Leave the accounts alone that the name has left. */
+  /** Ignores the accounts from which this credential was recently removed. */
   ignore_former?: boolean;
-  /** With reclaim, for an app that is signed in: its user. A proof that does not lead to them is then refused. */
+  /** With `reclaim` in a signed-in app, the current user. A proof for any other account is rejected. */
   user_id?: string;
   /**
-   * With reclaim: the added_at of one of FormerOffer.accounts. Without this and user_id, the account is the one
-   * that got the name first.
+   * With `reclaim`, selects one of FormerOffer.accounts by its `added_at`. If neither this nor `user_id`
+   * is set, the account that added the credential first is recovered.
    */
   added_at?: number;
 }
@@ -7832,42 +8515,49 @@ export interface FinishSignInResponse {
   // At most one of the next 4.
   tokens?: Tokens;
   second_factor?: SecondFactor;
-  /** Nobody has approved yet. Show this as a QR code; it is valid for 30 seconds. */
+  /** The sign-in is not approved yet. Display this link as a QR code; it is valid for 30 seconds. */
   link?: string;
-  /** What was proved is the anchor of an account that it has left. Repeat the call with reclaim or ignore_former. */
+  /**
+   * The credential was recently removed from an account, and can still recover it. Repeat the call with
+   * `reclaim` or `ignore_former`.
+   */
   former?: FormerOffer;
-  /** The account is new. */
+  /** True if this call created the account. */
   created?: boolean;
   /**
-   * The number belongs to an account that nobody has used for a month, so it may have a new owner. It
-   * does not open that account alone. Use another way, or repeat the call with sign_up.
+   * True if the phone number's account has been unused for `number_trusted_for`. The number may have been
+   * reassigned, so it is not enough to sign in. Use another method, or repeat the call with `sign_up` to
+   * create a new account.
    */
   dormant?: boolean;
 }
 
 export interface FormerOfferAccount {
-  /** When the name first came there, in Unix milliseconds. */
+  /** When the credential was first added to the account, in Unix milliseconds. */
   added_at?: number;
   left_at?: number;
 }
 
 export interface FormerOffer {
-  /** Those that it can take back, by added_at. Later ones may be a thief's. */
+  /** The recoverable accounts, sorted by `added_at`. Later ones may be an attacker's. */
   accounts?: FormerOfferAccount[];
-  /** It has one now. ignore_former opens that instead of a new one, and reclaim takes it from there. */
+  /**
+   * True if another account now has the credential. `ignore_former` signs in to that account, and
+   * `reclaim` removes the credential from it.
+   */
   other_account?: boolean;
 }
 
 export interface SecondFactor {
   ticket?: string;
   hint?: string;
-  /** The label of the recovery address, if there is one. */
+  /** The masked recovery email, if there is one. */
   recovery?: string;
-  /** The account has one. */
+  /** True if the account has a passkey, which can be used instead. */
   passkey?: boolean;
   /** As in ResetSignInResponse. */
   reset_at?: number;
-  /** The second password is new, and may be a thief's. The same call with reclaim removes it. */
+  /** True if the second password is so new that repeating the call with `reclaim` removes it. */
   reclaim?: boolean;
 }
 
@@ -7877,11 +8567,11 @@ export interface ResetSignInRequest {
 }
 
 export interface ResetSignInResponse {
-  /** When the second password is removed, in Unix milliseconds. */
+  /** When the reset takes effect, in Unix milliseconds. */
   reset_at?: number;
   /**
-   * The account stays closed, because a number alone proves too little. Instead, the number is free
-   * for a new account from then on.
+   * True if the caller proved only a phone number, which is not enough to unlock the account. At
+   * `reset_at`, the number is instead released for use in a new account.
    */
   number_only?: boolean;
 }
@@ -7890,7 +8580,7 @@ export interface RefreshRequest {
   installation?: Installation;
   request_id?: string;
   refresh_token?: string;
-  /** Without refresh_token: whose cookie has it. */
+  /** If `refresh_token` is empty, selects which user's cookie to use. */
   user_id?: string;
 }
 
@@ -7902,47 +8592,56 @@ export type ListCredentialsRequest = Record<string, never>;
 
 export interface ListCredentialsResponse {
   credentials?: CredentialItem[];
-  /** This device can change them without Confirm. */
+  /** True if this device has authenticated recently, so it does not need to call Confirm. */
   confirmed?: boolean;
   /**
-   * This device has signed in unusually. It can change them from this time on, in Unix milliseconds, or
-   * when another device has recognized it. 0: now.
+   * If this device is restricted after an unusual sign-in, when it becomes trusted, in Unix milliseconds;
+   * otherwise zero. Another device can lift the restriction earlier with Recognize.
    */
   trusted_at?: number;
-  /** As in ResetSignInResponse; 0: nobody waits. */
+  /** As in ResetSignInResponse. Zero if no reset is pending. */
   reset_at?: number;
-  /** Of other devices, until they are recognized or signed out from here. */
+  /** Sign-ins on other devices that the user should review with Recognize. */
   unusual?: UnusualSignIn[];
-  /** This device has lately had a code for the phone number, so it can change it. */
+  /** True if this device recently verified the current phone number, so it can change it. */
   number_confirmed?: boolean;
-  /** It waits, because there was no code for the old one. added_at is the end. */
+  /** A pending phone number change. Its `added_at` is when it takes effect. */
   new_number?: CredentialItem;
   former?: FormerCredentialItem;
-  /** With `former`, it may not be among the credentials. */
+  /** The recovery credential. If `former` is set, it may be missing from `credentials`. */
   anchor?: CredentialItem;
   reclaim?: ReclaimItem;
 }
 
-/** A FormerCredentialItem says that the anchor was replaced or removed, or put behind a second password. */
+/**
+ * A FormerCredentialItem describes a recent change that account recovery can still undo: the recovery
+ * credential was replaced or removed, or two-step verification was turned on.
+ */
 export interface FormerCredentialItem {
-  /** Unix milliseconds, like until. */
+  /** When the change was made, in Unix milliseconds. */
   left_at?: number;
-  /** It can take the account back. */
+  /** The deadline for undoing the change, in Unix milliseconds. */
   until?: number;
-  /** Ask whether it was them. The device that has made the change asks some hours later, as for a reminder. */
+  /**
+   * If true, ask the user whether they made the change. On the device that made it, this becomes true only
+   * after `new_device_reminder`.
+   */
   warn?: boolean;
-  /** The account still has it. The change is a second password, where there was none. */
+  /**
+   * True if the change was turning on two-step verification. The account still has its recovery
+   * credential.
+   */
   second_password?: boolean;
 }
 
 /**
- * A ReclaimItem says that somebody has proved the anchor, and waits to take the account back. Until then nobody
- * can change a credential, get a copy of the data or delete the account. Warn of it on all other devices.
+ * A ReclaimItem describes a pending account recovery. Until it completes, credential changes, data exports
+ * and account deletion are blocked. Show a warning on every device except the one that requested it.
  */
 export interface ReclaimItem {
   /** Unix milliseconds. */
   at?: number;
-  /** This device has asked for it, and stays signed in. */
+  /** True if this device requested the recovery, and will stay signed in. */
   here?: boolean;
 }
 
@@ -7958,17 +8657,20 @@ export interface UnusualSignIn {
   device_id?: string;
   entry?: SecurityEntry;
   /**
-   * The device was approved or recognized when it was new. That may have been somebody who had an unlocked
-   * phone in their hand, so the owner is asked again some hours later.
+   * True if this is a follow-up check a few hours after the sign-in. The user is asked again because the
+   * first approval may have come from someone holding their unlocked phone.
    */
   reminder?: boolean;
 }
 
 export interface ConfirmIdentityRequest {
   proof?: Proof;
-  /** That has got the challenge from SignIn. */
+  /** The installation that requested the challenge from SignIn. */
   installation?: Installation;
-  /** The proof is a code for the phone number, which they want to change. It does not replace a second factor. */
+  /**
+   * True if the proof is a code sent to the current phone number, in order to change that number. It does
+   * not count as a second factor.
+   */
   number?: boolean;
 }
 
@@ -7976,17 +8678,18 @@ export type ConfirmIdentityResponse = Record<string, never>;
 
 export interface AddCredentialRequest {
   proof?: Proof;
-  /** The mail address is the one that recovers the second password. */
+  /** Adds the email address as the recovery email for the second password. */
   recovery?: boolean;
-  /** Of a passkey. */
+  /** A display name for a passkey, at most 64 characters. */
   label?: string;
-  /** For server keys, instead of a proof: a mail address or a phone number that the app has verified. */
+  /** For server keys only: an email address or phone number that the app has verified. Replaces `proof`. */
   verified?: string;
-  /** That has got the challenge from SignIn. */
+  /** The installation that requested the challenge from SignIn. */
   installation?: Installation;
   /**
-   * They cannot get a code for their old phone number. Then the new one waits, all their devices are told, and
-   * each can stop it. If the old number is their only credential, this needs no confirmation.
+   * True if the user cannot receive a code at their old phone number. The change is then delayed by
+   * `new_number_delay`, and all devices are notified so that they can cancel it. If the old number is the
+   * only credential, Confirm is not required.
    */
   number_lost?: boolean;
 }
@@ -7994,7 +8697,7 @@ export interface AddCredentialRequest {
 export type AddCredentialResponse = Record<string, never>;
 
 export interface NewPasskeyRequest {
-  /** Of the account, as the person's device shows it. The server does not store it. */
+  /** The account name that the passkey manager displays. It is not stored on the server. */
   name?: string;
 }
 
@@ -8006,9 +8709,9 @@ export interface NewPasskeyResponse {
 
 export interface SetPasswordRequest {
   password?: string;
-  /** Set the second password. */
+  /** Sets the second password, for two-step verification. */
   second?: boolean;
-  /** Of the second password. */
+  /** A hint for the second password, at most 64 characters. */
   hint?: string;
 }
 
@@ -8027,12 +8730,12 @@ export interface ShowLinkRequest {
 
 export interface ShowLinkResponse {
   challenge?: string;
-  /** As it describes itself. */
+  /** The new device's self-reported model and operating system. */
   device?: string;
   network?: string;
-  /** It is in the same network as the caller. */
+  /** True if the new device is on the same network as the caller. */
   nearby?: boolean;
-  /** Where its network is, if the server knows. */
+  /** The new device's city, based on its IP address. Empty if unknown. */
   city?: string;
 }
 
@@ -8040,9 +8743,10 @@ export interface RecognizeDeviceRequest {
   request_id?: string;
   device_id?: string;
   /**
-   * It was somebody else. The device is signed out, and so are later ones that nobody has recognized. The
-   * credentials that they have added are removed, except a second password, the last way to sign in, the anchor, and
-   * those of a device that was recognized before, or let in by a link.
+   * True if the user does not recognize the sign-in. The device is signed out, along with any newer
+   * unrecognized devices. The credentials that those devices added are removed, except for:
+   * - the second password, the recovery credential and the last sign-in method;
+   * - credentials added by a device that was previously recognized or linked by QR code.
    */
   stranger?: boolean;
 }
@@ -8051,6 +8755,7 @@ export type RecognizeDeviceResponse = Record<string, never>;
 
 export interface SetResetRequest {
   request_id?: string;
+  /** True starts the reset, and false cancels it. */
   wanted?: boolean;
 }
 
@@ -8064,7 +8769,7 @@ export type StopNewNumberResponse = Record<string, never>;
 
 export interface StopReclaimRequest {
   proof?: Proof;
-  /** That has got the challenge from SignIn. */
+  /** The installation that requested the challenge from SignIn. */
   installation?: Installation;
 }
 
@@ -8077,17 +8782,20 @@ export interface SecurityLogRequest {
 
 export interface SecurityLogResponse {
   entries?: SecurityEntry[];
-  /** Of the next page; empty: there is none. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-/** CredentialsChanged says that Credentials.List returns something else now. */
+/**
+ * CredentialsChanged is sent to a user's devices when their credentials or security warnings change.
+ * Refetch them with Credentials.List.
+ */
 export interface CredentialsChanged {
   /** The entry that was added to the security log, if any. */
   what?: SecurityEntryWhat;
 }
 
-/** SignedIn says that a device has proved who uses it. */
+/** SignedIn is sent to a user's devices when a device signs in to the account. */
 export interface SignedIn {
   device_id?: string;
   model?: string;
@@ -8096,18 +8804,18 @@ export interface SignedIn {
 }
 
 export interface GetTermsRequest {
-  /** "ru" or "zh-CN". If there is no such text, the reply has another one. */
+  /** A language tag, such as "ru" or "zh-CN". Falls back to another language if unavailable. */
   language?: string;
-  /** 0: the current one. */
+  /** Zero means the current version. */
   version?: number;
 }
 
 export interface GetTermsResponse {
-  /** 0: this server has no terms. */
+  /** Zero if this server has no terms. */
   version?: number;
-  /** Since when it applies, or from when on it will. Unix milliseconds. */
+  /** This version's effective date, in Unix milliseconds. It may be in the future. */
   from?: number;
-  /** The caller has to accept the current version before they can go on. */
+  /** True if the caller must accept the current version to continue. */
   required?: boolean;
   language?: string;
   /**
@@ -8115,30 +8823,36 @@ export interface GetTermsResponse {
    * empty lines.
    */
   text?: string;
-  /** The latest version that the caller has accepted; 0: none. */
+  /** The latest version that the caller has accepted, or zero. */
   accepted?: number;
-  /** The paragraphs that are not as in the accepted version, in order. Empty if there is none. */
+  /**
+   * The paragraphs that differ from the accepted version, in order. Empty if the caller has not accepted
+   * any version.
+   */
   changes?: TermsChange[];
-  /** The version that will replace the current one, if it is known already. */
+  /** The upcoming version, or zero if none is scheduled. */
   next?: number;
 }
 
 export interface TermsChange {
-  /** Empty: the paragraph is new. */
+  /** Empty if the paragraph was added. */
   before?: string;
-  /** Empty: the paragraph was removed. */
+  /** Empty if the paragraph was removed. */
   after?: string;
 }
 
 export interface AcceptTermsRequest {
   request_id?: string;
-  /** The version that the person has read. Another than the current one is refused. */
+  /** The version that the user was shown. It must be the current version. */
   version?: number;
 }
 
 export type AcceptTermsResponse = Record<string, never>;
 
-/** TermsAccepted tells the user's other devices that they need not ask any more. */
+/**
+ * TermsAccepted is sent to a user's devices when the user accepts the terms, so that they can dismiss the
+ * prompt.
+ */
 export interface TermsAccepted {
   version?: number;
 }
@@ -8146,11 +8860,14 @@ export interface TermsAccepted {
 export interface SetAutoDeleteRequest {
   conversation_id: number;
   request_id?: string;
-  /** Seconds between sending and deletion; 0: messages are not deleted. */
+  /** The time from sending to deletion. Zero turns off auto-delete. */
   seconds?: number;
 }
 
-/** Seq of the change; 0: the setting was already the same. */
+/**
+ * SetAutoDeleteResponse contains the seq of the AutoDeleteChanged event, or 0 if the setting was
+ * unchanged.
+ */
 export interface SetAutoDeleteResponse {
   seq?: number;
 }
@@ -8168,7 +8885,7 @@ export interface ScheduleRequest {
   request_id?: string;
   content?: Content;
   reply?: Reply;
-  /** Unix milliseconds. */
+  /** When to send the message, in Unix milliseconds. */
   at?: number;
 }
 
@@ -8180,9 +8897,10 @@ export interface ScheduleResponse {
 export interface ChangeScheduledRequest {
   conversation_id: number;
   request_id?: string;
+  /** The ID that Schedule returned. */
   id?: number;
   content?: Content;
-  /** Unix milliseconds; 0: the time does not change. */
+  /** The new send time in Unix milliseconds. Zero keeps the current time. */
   at?: number;
   /** Send the message immediately and ignore `at`. */
   now?: boolean;
@@ -8193,6 +8911,7 @@ export type ChangeScheduledResponse = Record<string, never>;
 export interface CancelScheduledRequest {
   conversation_id: number;
   request_id?: string;
+  /** The ID that Schedule returned. */
   id?: number;
 }
 
@@ -8200,17 +8919,14 @@ export type CancelScheduledResponse = Record<string, never>;
 
 export interface ScheduledRequest {
   conversation_id: number;
-  /** Return messages with a larger id; 0: from the beginning. */
+  /** Return messages with a greater ID. Omit it for the first page. */
   after?: number;
 }
 
-/**
- * ScheduledResponse contains messages in the order in which they were scheduled. A page may
- * end early so that the response does not become too large.
- */
+/** ScheduledResponse lists messages in creation order. A page may be cut short to limit its size. */
 export interface ScheduledResponse {
   messages?: ScheduledItem[];
-  /** There are more messages: set `after` to the id of the last one. */
+  /** Whether there are more messages. To fetch them, set `after` to the last ID. */
   more?: boolean;
 }
 
@@ -8218,37 +8934,40 @@ export interface ScheduledItem {
   id?: number;
   content?: Content;
   reply?: Reply;
-  /** Unix milliseconds. */
+  /** When to send the message, in Unix milliseconds. */
   at?: number;
-  /** The caller has taken their account back since, so it is not sent unless they change it. */
+  /**
+   * Whether the message predates an account recovery. It is not sent unless the caller confirms it with
+   * ChangeScheduled.
+   */
   stopped?: boolean;
-  /** It could not be sent at its time. It is deleted a week after that, unless they give it a new time. */
+  /** Whether sending failed. The message is deleted 7 days later unless it is rescheduled. */
   refused?: boolean;
 }
 
-/** AutoDeleteChanged is sent when the time after which new messages are deleted has changed. */
+/** AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes. */
 export interface AutoDeleteChanged {
-  /** 0: messages are not deleted. */
+  /** Zero means that auto-delete is off. */
   seconds?: number;
 }
 
 /**
- * ScheduledChanged is sent to the author's devices when their scheduled messages have changed.
- * They get them again with Scheduled.
+ * ScheduledChanged is sent to a user's devices when their scheduled messages change. Call Scheduled for
+ * the new list.
  */
 export type ScheduledChanged = Record<string, never>;
 
 export interface TranslationCapabilitiesRequest {
-  /** Of the texts in the reply: "en", "ru" or "zh". Default: "en". */
+  /** The language of the response: "en" (the default), "ru" or "zh". */
   language?: string;
 }
 
 export interface TranslationCapabilitiesResponse {
-  /** Absent: this server does not translate. */
+  /** Absent if translation is not configured. */
   translator?: Processor;
-  /** Absent: it does not transcribe. */
+  /** Absent if transcription is not configured. */
   transcriber?: Processor;
-  /** Into which it translates, such as "es". Empty while the translator cannot say. */
+  /** The target languages, such as "es". Empty while the provider is unavailable. */
   languages?: string[];
   /** As in ListProcessorsResponse. */
   path?: string;
@@ -8257,14 +8976,14 @@ export interface TranslationCapabilitiesResponse {
 export interface TranslateRequest {
   conversation_id?: number;
   seq?: number;
-  /** One of those in the offer. */
+  /** The target language, from the list that Capabilities returns. */
   language?: string;
 }
 
 export interface TranslateResponse {
-  /** Empty: there is nothing to translate, or it is in this language already. */
+  /** Empty if there is no text, or it is already in the target language. */
   text?: string;
-  /** The language of the original, if the translator says it. */
+  /** The source language, if the provider reports it. */
   from?: string;
 }
 
@@ -8274,46 +8993,47 @@ export interface TranscribeRequest {
 }
 
 export interface TranscribeResponse {
-  /** Empty: no speech was heard. */
+  /** Empty if no speech was detected. */
   text?: string;
 }
 
 export interface ListProcessorsRequest {
-  /** Of the texts in the reply: "en", "ru" or "zh". Default: "en". */
+  /** The language of the response: "en" (the default), "ru" or "zh". */
   language?: string;
 }
 
 export interface ListProcessorsResponse {
   processors?: Processor[];
-  /** Of a page on this server on which anybody can read the same. */
+  /** The URL path of a public page with the same list. */
   path?: string;
 }
 
 export interface ProcessorField {
-  /** It does not depend on the language: "text". */
+  /** A language-independent identifier, such as "text". */
   name?: string;
-  /** For people. */
+  /** A human-readable description. */
   about?: string;
 }
 
-/** A Processor is somebody who gets data, for one purpose. */
+/** A Processor is a third party that receives data for one purpose. */
 export interface Processor {
-  /** "translator", "push_fcm", "sign_in_google". It does not depend on the language. */
+  /** A language-independent identifier, such as "translator", "push_fcm" or "sign_in_google". */
   id?: string;
-  /** Who it is. */
+  /** The provider's name. */
   name?: string;
-  /** What they do, in a word or two. */
+  /** A short label for the service it provides. */
   title?: string;
-  /** Why and when they get data, in a sentence. */
+  /** A sentence that explains why and when it receives data. */
   purpose?: string;
+  /** The data that the processor receives. */
   fields?: ProcessorField[];
-  /** The address of their privacy policy; empty: the operator has named none. */
+  /** The URL of its privacy policy, if the operator configured one. */
   privacy?: string;
-  /** It runs on the same machine as this server. */
+  /** Whether it runs on the same machine as this server. */
   local?: boolean;
 }
 
-/** CreateTribeRequest must have a request_id: the id of the tribe is computed from it. */
+/** CreateTribeRequest requires a `request_id`, from which the tribe's ID is derived. */
 export interface CreateTribeRequest {
   request_id: string;
   /** 2 to 100 characters. */
@@ -8324,17 +9044,20 @@ export interface CreateTribeRequest {
   description?: string;
   /** Up to 4,000 characters. */
   rules?: string;
-  /** Up to 10, of 30 letters, digits, hyphens or spaces. They are stored in lower case. */
+  /** Up to 10 tags, each up to 30 letters, digits, hyphens or spaces. Stored in lowercase. */
   tags?: string[];
-  /** Ref of an image that the caller has uploaded. */
+  /** The ref of an image that the caller has uploaded. */
   cover?: string;
-  /** An H3 cell of resolution 6, in hexadecimal digits. */
+  /** The tribe's home area, as a hexadecimal H3 cell of resolution 6. */
   home?: string;
-  /** For those who ask to join. Up to 300 characters. */
+  /** A question shown to users who request to join. Up to 300 characters. */
   question?: string;
-  /** A hidden tribe is always INVITED. The default of a public one is OPEN, and a listed one takes requests. */
+  /**
+   * Must be INVITED for a hidden tribe. Defaults to OPEN for a public tribe, and BY_REQUEST for a listed
+   * tribe.
+   */
   join_rule?: JoinRule;
-  /** `send` says who may post. */
+  /** `send` controls who can post. */
   permissions?: Permissions;
 }
 
@@ -8344,7 +9067,7 @@ export interface CreateTribeResponse {
 
 export interface GetTribeRequest {
   conversation_id: number;
-  /** As in Groups.Get. */
+  /** An invite link token, which lets a non-member preview a hidden tribe. */
   link?: string;
 }
 
@@ -8354,7 +9077,7 @@ export interface GetTribeResponse {
   description?: string;
   rules?: string;
   tags?: string[];
-  /** Fetch it with the conversation_id of the tribe, and without a seq. */
+  /** To download it, pass the tribe's `conversation_id` and no `seq`. */
   cover?: Image;
   home?: string;
   question?: string;
@@ -8363,42 +9086,39 @@ export interface GetTribeResponse {
   members?: number;
   /** Unix milliseconds. */
   created_at?: number;
-  /** It was dissolved, and ends for good at this time, in Unix milliseconds; 0: it was not. */
+  /** When the tribe will be deleted, in Unix milliseconds. Zero unless it was dissolved. */
   ends_at?: number;
-  /** The caller cannot join. */
+  /** Whether the caller is banned. */
   banned?: boolean;
-  /** It has a page that anybody can read without an account, at /t/<conversation_id>. */
+  /** Whether the tribe has a public web page at /t/<conversation_id>. */
   on_web?: boolean;
-  /**
-   * The rest is only for members.
-   * Absent: the caller is not a member.
-   */
+  /** The caller's rank. This and the following fields are set only for members. */
   role?: Role;
-  /** What the caller may do now. */
+  /** The caller's current rights. */
   rights?: RightKind[];
   permissions?: Permissions;
-  /** As in Groups.Get. */
+  /** See GetGroupResponse.large. */
   large?: boolean;
-  /** The tribe is hidden because another one took a name like its own at the same moment. */
+  /** True if the tribe was hidden because another tribe claimed a similar name first. */
   name_lost?: boolean;
-  /** Groups.Change sets it. */
+  /** Set with Groups.Change. */
   announcement?: string;
 }
 
 export interface ListTribesRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
   limit?: number;
 }
 
-/** ListTribesResponse lists tribes in the order of their ids. */
+/** ListTribesResponse is a page of tribes, sorted by ID. */
 export interface ListTribesResponse {
   tribes?: TribeCard[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
-/** A TribeCard has some fields of GetTribeResponse. */
+/** A TribeCard is a summary of a tribe. See GetTribeResponse for the fields. */
 export interface TribeCard {
   conversation_id?: number;
   name?: string;
@@ -8410,8 +9130,9 @@ export interface TribeCard {
 }
 
 /**
- * ChangeTribeRequest has the fields of CreateTribeRequest. An empty text removes what was there. If the visibility
- * changes and there is no join_rule, the tribe gets the default one.
+ * ChangeTribeRequest changes only the fields that are set; an empty string clears a field. See
+ * CreateTribeRequest for the formats and limits. Changing `visibility` without setting `join_rule` resets
+ * the join rule to its default.
  */
 export interface ChangeTribeRequest {
   conversation_id: number;
@@ -8453,16 +9174,16 @@ export type RestoreTribeResponse = Record<string, never>;
 
 export interface MembershipLogRequest {
   conversation_id: number;
-  /** Only the records of this person; empty: of everybody. */
+  /** If set, returns only this user's records. */
   user_id?: string;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
   limit?: number;
 }
 
 export interface MembershipLogResponse {
   records?: TribeRecordItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
 }
 
@@ -8471,17 +9192,20 @@ export interface TribeRecordItem {
   what?: TribeRecordWhat;
   /** Unix milliseconds. */
   at?: number;
-  /** Who has added, approved or removed them, or made the invitation or the link. Empty: nobody, or they were erased. */
+  /**
+   * The ID of the member who added, invited, approved or removed the user, or who created the invite link.
+   * Empty if there is none or their account was erased.
+   */
   by?: string;
 }
 
-/** CreateTribeGroupRequest must have a request_id: the id of the group is computed from it. */
+/** CreateTribeGroupRequest requires a `request_id`, from which the group's ID is derived. */
 export interface CreateTribeGroupRequest {
   request_id: string;
   tribe_id?: number;
   name?: string;
   announcement?: string;
-  /** The default is OPEN: to all members of the tribe. */
+  /** Defaults to OPEN, which lets any tribe member join. */
   join_rule?: JoinRule;
 }
 
@@ -8493,7 +9217,7 @@ export interface TribeGroupsRequest {
   conversation_id: number;
 }
 
-/** TribeGroupsResponse lists groups in the order of their ids. */
+/** TribeGroupsResponse lists the groups, sorted by ID. */
 export interface TribeGroupsResponse {
   groups?: TribeGroupCard[];
 }
@@ -8503,34 +9227,40 @@ export interface TribeGroupCard {
   name?: string;
   members?: number;
   join_rule?: JoinRule;
-  /** Of the caller in the group; absent: they are not in it. */
+  /** The caller's rank in the group. Unset for non-members. */
   role?: Role;
 }
 
 export interface RemoveTribeGroupRequest {
-  /** Of the tribe. */
+  /** The tribe's ID. */
   conversation_id: number;
   request_id?: string;
   group_id?: number;
-  /** false: it goes on as an ordinary group, for invited people only. */
+  /** If false, the group becomes a standalone, invite-only group. */
   dissolve?: boolean;
 }
 
 export type RemoveTribeGroupResponse = Record<string, never>;
 
-/** SendReportRequest has a seq or a user_id. Without both, it is about the tribe or the page itself. */
+/**
+ * SendReportRequest identifies what is being reported. Set `seq` for a post or message, `user_id` for a
+ * member, or neither for the tribe or page itself.
+ */
 export interface SendReportRequest {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id: number;
   request_id?: string;
-  /** Id of the thread or the group that has the message; 0: it is a post. */
+  /** The ID of the thread or group that contains the message. Zero for a post. */
   place_id?: number;
   seq?: number;
   user_id?: string;
   reason?: CaseReportReason;
-  /** Up to 1,024 characters. Adult moderators read it, unless the caller is banned, and so may the operator. */
+  /**
+   * Optional details for adult moderators and the operator, up to 1,024 characters. Moderators do not
+   * receive the text if the caller is banned.
+   */
   text?: string;
-  /** The post is an album, and the report is about this item of it, and about whoever has added that. */
+  /** To report an album item, its ID. `seq` must identify the album. */
   item_id?: number;
 }
 
@@ -8538,19 +9268,19 @@ export type SendReportResponse = Record<string, never>;
 
 export interface ListReportsRequest {
   conversation_id: number;
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** 20 is the default and the maximum. */
+  /** The page size. The default and maximum is 20. */
   limit?: number;
-  /** Only this case. */
+  /** If set, returns only this case. */
   case_id?: number;
 }
 
 export interface ListReportsResponse {
   cases?: ReportCaseItem[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
-  /** The number of cases on all pages. */
+  /** The total number of open cases that the caller can see. */
   open?: number;
 }
 
@@ -8558,11 +9288,12 @@ export interface ReportCaseItem {
   id?: number;
   about?: ReportCase;
   /**
-   * As it was when it was first reported. Fetch its files with the conversation_id of the tribe or the page, and without a seq.
-   * For a tribe it has the name, the description, the rules, the tags, the question and the cover; for a page the profile.
+   * The content as it was when first reported. To download its files, pass the tribe's or page's
+   * `conversation_id` and no `seq`. For a reported tribe, it contains the name, description, rules, tags,
+   * question and cover. For a page, it contains the owner's profile.
    */
   content?: Content;
-  /** Up to 10. */
+  /** The first 10 reports, and the first severe report. */
   reports?: CaseReport[];
 }
 
@@ -8570,36 +9301,36 @@ export interface DecideReportRequest {
   conversation_id: number;
   request_id?: string;
   case_id?: number;
-  /** Delete the content for everybody. false: dismiss the case. */
+  /** True deletes the content for everyone. False dismisses the case. */
   remove?: boolean;
-  /** Needed for `remove`. The author reads it. Up to 500 characters. */
+  /** Required with `remove`, and shown to the author. Up to 500 characters. */
   reason?: string;
-  /** A moderator hands the case over to the operator, with or without `remove`. */
+  /** Hands the case over to the operator. Can be combined with `remove`. */
   escalate?: boolean;
 }
 
 export type DecideReportResponse = Record<string, never>;
 
 export interface WaitingReportsRequest {
-  /** From the previous page; empty: the first. */
+  /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
-  /** The profile's page size is the default and the maximum. */
+  /** The page size. The tenant's policy sets the default and maximum. */
   limit?: number;
 }
 
 export interface WaitingReportsResponse {
-  /** Reports.List has the rest of each. */
+  /** Call Reports.List for the details of a case. */
   cases?: OperatorCase[];
-  /** Empty: this is the last page. */
+  /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
-  /** On all pages. */
+  /** The totals for the whole queue. */
   all?: OperatorCases;
 }
 
 export type RemovalNoticesRequest = Record<string, never>;
 
 export interface RemovalNoticesResponse {
-  /** At most 40 are kept. */
+  /** The 40 most recent notices. */
   notices?: RemovalNotice[];
 }
 
@@ -8608,33 +9339,45 @@ export interface TribeFounded {
   name?: string;
 }
 
-/** TribeChanged says that Tribes.Get returns something else now. A new name, join rule or permission also comes as GroupChanged. */
+/**
+ * TribeChanged is sent to members when a tribe's profile or settings change. Call Tribes.Get for the new
+ * values. Changes to the name, join rule or permissions also send GroupChanged.
+ */
 export type TribeChanged = Record<string, never>;
 
-/** TribeDissolving says that the days of grace have begun. GroupDissolved follows at their end. */
+/**
+ * TribeDissolving is sent to members when a dissolved tribe's grace period starts. GroupDissolved follows
+ * when it ends.
+ */
 export interface TribeDissolving {
   /** Unix milliseconds. */
   ends_at?: number;
 }
 
-/** TribeRestored says that the owner has taken back the dissolution. */
+/** TribeRestored is sent to members when the owner restores a dissolved tribe. */
 export type TribeRestored = Record<string, never>;
 
-/** TribeGroupsChanged says that the tribe has a group more or less. */
+/** TribeGroupsChanged is sent to members when a group is added to or removed from the tribe. */
 export type TribeGroupsChanged = Record<string, never>;
 
-/** GroupDetached says that a group does not belong to its tribe any more. Only invited people can join it now. */
+/** GroupDetached is sent to a group's members when it is detached from its tribe and becomes invite-only. */
 export type GroupDetached = Record<string, never>;
 
-/** ReportsChanged tells the moderators of a tribe that Reports.List returns something else now. */
+/**
+ * ReportsChanged is sent to a tribe's moderators when a case is opened, updated or decided. Call
+ * Reports.List to refresh.
+ */
 export type ReportsChanged = Record<string, never>;
 
-/** ContentRemoved is in the log of a user: moderators have removed something of theirs. */
+/** ContentRemoved is sent to a user when a moderator removes their content. */
 export interface ContentRemoved {
   notice?: RemovalNotice;
 }
 
-/** ReportEscalated is only for webhooks: a case waits for the operator, or has become severe. */
+/**
+ * ReportEscalated is sent when a case enters the operator's queue or becomes severe. Only webhooks receive
+ * it.
+ */
 export interface ReportEscalated {
   report?: OperatorCase;
 }
@@ -8642,14 +9385,14 @@ export interface ReportEscalated {
 export type TribeRecordWhat =
   | 'WHAT_UNSPECIFIED'
   | 'FOUNDED'
-  /** The tribe was open. */
+  /** The user joined an open tribe. */
   | 'JOINED'
   | 'ADDED'
-  /** They have accepted an invitation. */
+  /** The user accepted an invitation. */
   | 'INVITED'
-  /** They have used a link. */
+  /** The user joined with an invite link. */
   | 'LINKED'
-  /** They have asked to join. */
+  /** The user's join request was approved. */
   | 'APPROVED'
   | 'LEFT'
   | 'REMOVED';
@@ -8658,64 +9401,68 @@ export type ReportCaseKind =
   | 'KIND_UNSPECIFIED'
   | 'POST'
   | 'COMMENT'
-  /** In a group of the tribe. */
+  /** A message in one of the tribe's groups. */
   | 'MESSAGE'
   | 'PERSON'
   | 'ALBUM_ITEM'
-  /** Its owner is accused. */
+  /** The tribe itself. `accused` is its owner. */
   | 'TRIBE'
   | 'PAGE';
 
-/** A ReportCase is something that was reported. It is not in the copy of the accused person, who could guess the reporter. */
+/**
+ * A ReportCase collects the reports about one item. It is excluded from the reported user's data export,
+ * because they could infer who reported them.
+ */
 export interface ReportCase {
   kind?: ReportCaseKind;
-  /** Id of the thread or the group. */
+  /** The ID of the thread or group that contains the message. */
   place_id?: number;
   seq?: number;
-  /** Only of a comment: seq of its post. */
+  /** For a comment, the seq of its post. */
   post?: number;
-  /** User id; empty: the author was erased before. */
+  /** The reported user's ID. Empty if their account was already erased. */
   accused?: string;
-  /** Of the first report, in Unix milliseconds. */
+  /** The time of the first report, in Unix milliseconds. */
   at?: number;
   reporters?: number;
-  /** The files that are kept for the case. */
+  /** The files retained as evidence. */
   refs?: string[];
-  /** Of the message, in Unix milliseconds. After an edit, a report opens another case. */
+  /** When the message was last edited, in Unix milliseconds. Each version has its own case. */
   edited_at?: number;
-  /** Only of an item of the album at seq. */
+  /** For an album item, its ID. */
   item_id?: number;
+  /** Whether the case is in the operator's queue. */
   for_operator?: boolean;
-  /** Moderators do not see it, or not any more. */
+  /** Whether the case is hidden from moderators. */
   only_operator?: boolean;
-  /** A report has the reason CHILD_SAFETY or ILLEGAL. */
+  /** Whether any report has the reason CHILD_SAFETY or ILLEGAL. */
   severe?: boolean;
-  /** Moderators have removed the content. */
+  /** Whether a moderator has already removed the content. */
   removed?: boolean;
-  /** The case has no copy, and shows the message for as long as it stands. */
+  /** A forwarded message is not copied, and is shown only until it is deleted. */
   forwarded?: boolean;
   /**
-   * Only the server has these.
+   * `lent` and `cover_by` are internal, and are never sent to clients.
    * Keyed hashes of the refs in a forwarded message.
    */
   lent?: number[];
-  /** Member number of the owner of the cover in the copy of a tribe. */
+  /** For a reported tribe, the member number of the cover's uploader. */
   cover_by?: number;
 }
 
-/** An OperatorCase is a case that waits for the operator. It names nobody. */
+/** An OperatorCase is an entry in the operator's queue of cases. It contains no user IDs. */
 export interface OperatorCase {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id?: number;
   case_id?: number;
   kind?: ReportCaseKind;
-  /** Of the first report, in Unix milliseconds. */
+  /** The time of the first report, in Unix milliseconds. */
   at?: number;
-  /** As in ReportCase. */
+  /** See ReportCase.severe. */
   severe?: boolean;
 }
 
-/** OperatorCases counts the cases that wait for the operator. */
+/** OperatorCases counts the cases in the operator's queue. */
 export interface OperatorCases {
   severe?: number;
   others?: number;
@@ -8731,24 +9478,24 @@ export type CaseReportReason =
   | 'CHILD_SAFETY'
   | 'ILLEGAL'
   | 'PRIVACY'
-  /** Against the rules of the tribe. */
+  /** A violation of the tribe's rules. */
   | 'RULES'
   | 'OTHER';
 
-/** A CaseReport is what one person has said about an open case. */
+/** A CaseReport is one user's report in an open case. */
 export interface CaseReport {
   reason?: CaseReportReason;
   text?: string;
 }
 
-/** A RemovalNotice says that moderators have removed something of the user's. */
+/** A RemovalNotice informs a user that a moderator removed their content. */
 export interface RemovalNotice {
-  /** Of the tribe or the page. */
+  /** The ID of the tribe or page. */
   conversation_id?: number;
   kind?: ReportCaseKind;
   place_id?: number;
   seq?: number;
-  /** Empty: they have given none. */
+  /** The moderator's reason. May be empty. */
   reason?: string;
   /** Unix milliseconds. */
   at?: number;
@@ -8766,7 +9513,7 @@ export type Activity =
 
 export interface TypeRequest {
   conversation_id: number;
-  /** Not needed: a repeated request has no other effect. */
+  /** Optional, because repeating the request is harmless. */
   request_id?: string;
   activity?: Activity;
 }
@@ -8774,8 +9521,8 @@ export interface TypeRequest {
 export type TypeResponse = Record<string, never>;
 
 /**
- * Typed contains the activity of its author. It is valid for six seconds, or until the
- * author's next Typed event or message.
+ * Typed is sent to a conversation's connected members when a user is typing, recording or uploading. Show
+ * it for 6 seconds, or until that user's next Typed event or message.
  */
 export interface Typed {
   activity?: Activity;

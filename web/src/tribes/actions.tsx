@@ -132,7 +132,7 @@ export function postMenu(
 
 export function commentMenu(
   at: MenuAnchor,
-  { item, thread, rights = [], deletes, refusal: refused }: ThreadContext,
+  { item, thread, rights = [], deletes, readOnly }: ThreadContext,
   c: CommentItem,
   edit: () => void,
   renew: () => Promise<void>,
@@ -142,7 +142,7 @@ export function commentMenu(
     enqueue('Messages.Revoke', { conversation_id: thread, seq: c.seq!, reason }).then(renew).then(refocus);
   openMenu(at, strings.commentMenu, [
     mine &&
-      !refused &&
+      !readOnly &&
       !c.forwarded &&
       Boolean(c.content?.text) &&
       stillEditable(c.at!) && { icon: 'write', name: t.edit, act: edit },

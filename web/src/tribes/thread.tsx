@@ -79,7 +79,7 @@ export function OpenPost({
   const back = useRef<HTMLAnchorElement>(null);
   const order = useSignal<Order>('OLDEST');
   const begun = useSignal<CommentDraft>(drafts.get(`${conversation_id} ${seq}`) ?? { text: '' });
-  const refusal = useSignal<string | undefined>(undefined); // Why the user can't comment, or '' if they can.
+  const denial = useSignal<string | undefined>(undefined); // Why the user can't comment, or '' if they can.
   const unread = activity.value.find((n) => n.unread && samePost(n, { conversation_id, seq }));
   const [opened, sought] = [useRef(serverNow()).current, soughtNow()];
   useLayoutEffect(() => {
@@ -134,7 +134,7 @@ export function OpenPost({
                     rights={rights}
                     begun={begun}
                     order={order}
-                    refusal={refusal}
+                    denial={denial}
                   />
                 ) : (
                   // biome-ignore lint/complexity/noUselessFragments: a Post with children is shown in full
@@ -161,16 +161,16 @@ export function OpenPost({
           </div>
         </div>
       </div>
-      {item && thread && refusal.value !== undefined ? (
+      {item && thread && denial.value !== undefined ? (
         <div class="below-post">
-          {refusal.value ? (
+          {denial.value ? (
             <p class="closed small soft" role="status">
-              {errorMessage(refusal.value)}
+              {errorMessage(denial.value)}
             </p>
           ) : (
             <CommentComposer conversation={conversation_id} thread={thread} begun={begun} inPublic={inPublic} />
           )}
-          {!refusal.value && inPublic && (
+          {!denial.value && inPublic && (
             <p class="tiny soft in-public" id="who-reads">
               <Icon name="globe" small />
               {strings.commentIsPublic}
@@ -214,11 +214,11 @@ function useBeginning(sought?: number) {
 
 function Comments({
   order,
-  refusal,
+  denial,
   ...rest
 }: Pick<ThreadContext, 'item' | 'thread' | 'rights' | 'begun' | 'sought'> & {
   order: Signal<Order>;
-  refusal: Signal<string | undefined>;
+  denial: Signal<string | undefined>;
 }) {
   const {
     item: { conversation_id = 0, seq = 0 },
@@ -235,7 +235,7 @@ function Comments({
       }
       const error = reply.comment_error;
       const params = Object.fromEntries(error?.params?.map((p) => [p.name, p.value]) ?? []);
-      refusal.value = error ? (await toApiError({ ...error, params })).message : '';
+      denial.value = error ? (await toApiError({ ...error, params })).message : '';
       return reply;
     },
     (r) => r.comments,
