@@ -8,15 +8,15 @@ type AccessoryKey struct {
 	Id uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AccessoryKey) Row() *Accessory { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AccessoryKey) AppendTo(b Key) Key {
 	return b.U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AccessoryKey) TakeFrom(b Key) (k AccessoryKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type AccessoryEntryKey struct {
 	Id uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AccessoryEntryKey) Row() *AccessoryEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AccessoryEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AccessoryEntryKey) TakeFrom(b Key) (k AccessoryEntryKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	return k, b

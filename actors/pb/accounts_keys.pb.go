@@ -8,15 +8,15 @@ type DataLocationKey struct {
 	Entity Entity
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DataLocationKey) Row() *DataLocation { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DataLocationKey) AppendTo(b Key) Key {
 	return b.Entity(k.Entity)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DataLocationKey) TakeFrom(b Key) (k DataLocationKey, rest Key) {
 	k.Entity, b = b.TakeEntity()
 	return k, b

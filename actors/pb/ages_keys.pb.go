@@ -8,15 +8,15 @@ type FalseAgeAdultKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FalseAgeAdultKey) Row() *FalseAgeAdult { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FalseAgeAdultKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FalseAgeAdultKey) TakeFrom(b Key) (k FalseAgeAdultKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type AgeReportKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AgeReportKey) Row() *AgeReport { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AgeReportKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AgeReportKey) TakeFrom(b Key) (k AgeReportKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -46,15 +46,15 @@ type AgeCaseItemKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AgeCaseItemKey) Row() *AgeCaseItem { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AgeCaseItemKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AgeCaseItemKey) TakeFrom(b Key) (k AgeCaseItemKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type AlbumSettingsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AlbumSettingsKey) Row() *AlbumSettings { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AlbumSettingsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AlbumSettingsKey) TakeFrom(b Key) (k AlbumSettingsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -28,22 +28,22 @@ type AlbumEntryKey struct {
 	Id  uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AlbumEntryKey) Row() *AlbumEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AlbumEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AlbumEntryKey) TakeFrom(b Key) (k AlbumEntryKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Id, b = b.TakeU64()
 	return k, b
 }
 
-// AlbumEntryBySeq names the rows whose keys begin so.
+// AlbumEntryBySeq returns the prefix of all keys that start with the given values.
 func AlbumEntryBySeq(seq uint64) Prefix[AlbumEntryKey] {
 	return Prefix[AlbumEntryKey](Key(nil).U64(seq))
 }
@@ -55,15 +55,15 @@ type RemovalRequestKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RemovalRequestKey) Row() *RemovalRequest { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RemovalRequestKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U64(k.Id).U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RemovalRequestKey) TakeFrom(b Key) (k RemovalRequestKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Id, b = b.TakeU64()
@@ -71,12 +71,12 @@ func (RemovalRequestKey) TakeFrom(b Key) (k RemovalRequestKey, rest Key) {
 	return k, b
 }
 
-// RemovalRequestBySeq names the rows whose keys begin so.
+// RemovalRequestBySeq returns the prefix of all keys that start with the given values.
 func RemovalRequestBySeq(seq uint64) Prefix[RemovalRequestKey] {
 	return Prefix[RemovalRequestKey](Key(nil).U64(seq))
 }
 
-// RemovalRequestBySeqId names the rows whose keys begin so.
+// RemovalRequestBySeqId returns the prefix of all keys that start with the given values.
 func RemovalRequestBySeqId(seq uint64, id uint64) Prefix[RemovalRequestKey] {
 	return Prefix[RemovalRequestKey](Key(nil).U64(seq).U64(id))
 }

@@ -8,15 +8,15 @@ type GrantKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (GrantKey) Row() *Grant { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k GrantKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (GrantKey) TakeFrom(b Key) (k GrantKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type AnswerReceiptKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AnswerReceiptKey) Row() *AnswerReceipt { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AnswerReceiptKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AnswerReceiptKey) TakeFrom(b Key) (k AnswerReceiptKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -46,15 +46,15 @@ type OpenAnswerKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OpenAnswerKey) Row() *OpenAnswer { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OpenAnswerKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OpenAnswerKey) TakeFrom(b Key) (k OpenAnswerKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -66,22 +66,22 @@ type AnswerPartKey struct {
 	Offset uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AnswerPartKey) Row() *AnswerPart { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AnswerPartKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Offset)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AnswerPartKey) TakeFrom(b Key) (k AnswerPartKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Offset, b = b.TakeU32()
 	return k, b
 }
 
-// AnswerPartBySeq names the rows whose keys begin so.
+// AnswerPartBySeq returns the prefix of all keys that start with the given values.
 func AnswerPartBySeq(seq uint64) Prefix[AnswerPartKey] {
 	return Prefix[AnswerPartKey](Key(nil).U64(seq))
 }
@@ -91,15 +91,15 @@ type OpenQuestionKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OpenQuestionKey) Row() *OpenQuestion { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OpenQuestionKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OpenQuestionKey) TakeFrom(b Key) (k OpenQuestionKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b
@@ -111,22 +111,22 @@ type AssistantUseKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AssistantUseKey) Row() *AssistantUse { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AssistantUseKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AssistantUseKey) TakeFrom(b Key) (k AssistantUseKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.Number, b = b.TakeU64()
 	return k, b
 }
 
-// AssistantUseByHour names the rows whose keys begin so.
+// AssistantUseByHour returns the prefix of all keys that start with the given values.
 func AssistantUseByHour(hour uint32) Prefix[AssistantUseKey] {
 	return Prefix[AssistantUseKey](Key(nil).U32(hour))
 }
@@ -137,22 +137,22 @@ type UseTextsKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (UseTextsKey) Row() *UseTexts { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k UseTextsKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (UseTextsKey) TakeFrom(b Key) (k UseTextsKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.Number, b = b.TakeU64()
 	return k, b
 }
 
-// UseTextsByHour names the rows whose keys begin so.
+// UseTextsByHour returns the prefix of all keys that start with the given values.
 func UseTextsByHour(hour uint32) Prefix[UseTextsKey] {
 	return Prefix[UseTextsKey](Key(nil).U32(hour))
 }
@@ -163,22 +163,22 @@ type KeptQuestionKey struct {
 	Seq          uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (KeptQuestionKey) Row() *KeptQuestion { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k KeptQuestionKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (KeptQuestionKey) TakeFrom(b Key) (k KeptQuestionKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
 
-// KeptQuestionByConversation names the rows whose keys begin so.
+// KeptQuestionByConversation returns the prefix of all keys that start with the given values.
 func KeptQuestionByConversation(conversation uint64) Prefix[KeptQuestionKey] {
 	return Prefix[KeptQuestionKey](Key(nil).U64(conversation))
 }

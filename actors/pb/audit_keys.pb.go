@@ -8,15 +8,15 @@ type AdminLogRowKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AdminLogRowKey) Row() *AdminLogRow { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AdminLogRowKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AdminLogRowKey) TakeFrom(b Key) (k AdminLogRowKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b

@@ -9,22 +9,22 @@ type FavouriteKey struct {
 	Post         uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FavouriteKey) Row() *Favourite { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FavouriteKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FavouriteKey) TakeFrom(b Key) (k FavouriteKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// FavouriteByConversation names the rows whose keys begin so.
+// FavouriteByConversation returns the prefix of all keys that start with the given values.
 func FavouriteByConversation(conversation uint64) Prefix[FavouriteKey] {
 	return Prefix[FavouriteKey](Key(nil).U64(conversation))
 }
@@ -35,22 +35,22 @@ type BrowsingRecordKey struct {
 	Post         uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (BrowsingRecordKey) Row() *BrowsingRecord { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k BrowsingRecordKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (BrowsingRecordKey) TakeFrom(b Key) (k BrowsingRecordKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// BrowsingRecordByConversation names the rows whose keys begin so.
+// BrowsingRecordByConversation returns the prefix of all keys that start with the given values.
 func BrowsingRecordByConversation(conversation uint64) Prefix[BrowsingRecordKey] {
 	return Prefix[BrowsingRecordKey](Key(nil).U64(conversation))
 }

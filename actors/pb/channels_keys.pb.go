@@ -8,15 +8,15 @@ type ViewPositionKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ViewPositionKey) Row() *ViewPosition { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ViewPositionKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ViewPositionKey) TakeFrom(b Key) (k ViewPositionKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
@@ -28,22 +28,22 @@ type ViewChangeKey struct {
 	Place uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ViewChangeKey) Row() *ViewChange { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ViewChangeKey) AppendTo(b Key) Key {
 	return b.U32(k.Level).U64(k.Place)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ViewChangeKey) TakeFrom(b Key) (k ViewChangeKey, rest Key) {
 	k.Level, b = b.TakeU32()
 	k.Place, b = b.TakeU64()
 	return k, b
 }
 
-// ViewChangeByLevel names the rows whose keys begin so.
+// ViewChangeByLevel returns the prefix of all keys that start with the given values.
 func ViewChangeByLevel(level uint32) Prefix[ViewChangeKey] {
 	return Prefix[ViewChangeKey](Key(nil).U32(level))
 }

@@ -10,15 +10,15 @@ type ListedCommentKey struct {
 	Seq  uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ListedCommentKey) Row() *ListedComment { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ListedCommentKey) AppendTo(b Key) Key {
 	return b.U64(k.List).U32(k.Rank).U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ListedCommentKey) TakeFrom(b Key) (k ListedCommentKey, rest Key) {
 	k.List, b = b.TakeU64()
 	k.Rank, b = b.TakeU32()
@@ -26,12 +26,12 @@ func (ListedCommentKey) TakeFrom(b Key) (k ListedCommentKey, rest Key) {
 	return k, b
 }
 
-// ListedCommentByList names the rows whose keys begin so.
+// ListedCommentByList returns the prefix of all keys that start with the given values.
 func ListedCommentByList(list uint64) Prefix[ListedCommentKey] {
 	return Prefix[ListedCommentKey](Key(nil).U64(list))
 }
 
-// ListedCommentByListRank names the rows whose keys begin so.
+// ListedCommentByListRank returns the prefix of all keys that start with the given values.
 func ListedCommentByListRank(list uint64, rank uint32) Prefix[ListedCommentKey] {
 	return Prefix[ListedCommentKey](Key(nil).U64(list).U32(rank))
 }
@@ -41,15 +41,15 @@ type DiscussedPostKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DiscussedPostKey) Row() *DiscussedPost { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DiscussedPostKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DiscussedPostKey) TakeFrom(b Key) (k DiscussedPostKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -60,15 +60,15 @@ type CommentedPostKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CommentedPostKey) Row() *CommentedPost { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CommentedPostKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CommentedPostKey) TakeFrom(b Key) (k CommentedPostKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -79,15 +79,15 @@ type NoticeRecipientsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (NoticeRecipientsKey) Row() *NoticeRecipients { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k NoticeRecipientsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (NoticeRecipientsKey) TakeFrom(b Key) (k NoticeRecipientsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -9,22 +9,22 @@ type ConsentKey struct {
 	Room    uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ConsentKey) Row() *Consent { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ConsentKey) AppendTo(b Key) Key {
 	return b.Str(k.Purpose).U32(k.Room)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ConsentKey) TakeFrom(b Key) (k ConsentKey, rest Key) {
 	k.Purpose, b = b.TakeStr()
 	k.Room, b = b.TakeU32()
 	return k, b
 }
 
-// ConsentByPurpose names the rows whose keys begin so.
+// ConsentByPurpose returns the prefix of all keys that start with the given values.
 func ConsentByPurpose(purpose string) Prefix[ConsentKey] {
 	return Prefix[ConsentKey](Key(nil).Str(purpose))
 }

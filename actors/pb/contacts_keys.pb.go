@@ -8,15 +8,15 @@ type ImportedContactKey struct {
 	Number string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ImportedContactKey) Row() *ImportedContact { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ImportedContactKey) AppendTo(b Key) Key {
 	return b.Str(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ImportedContactKey) TakeFrom(b Key) (k ImportedContactKey, rest Key) {
 	k.Number, b = b.TakeStr()
 	return k, b

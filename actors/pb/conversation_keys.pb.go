@@ -8,15 +8,15 @@ type MemberKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MemberKey) Row() *Member { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MemberKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MemberKey) TakeFrom(b Key) (k MemberKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type CurrentMemberKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CurrentMemberKey) Row() *CurrentMember { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CurrentMemberKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CurrentMemberKey) TakeFrom(b Key) (k CurrentMemberKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -46,15 +46,15 @@ type StaffKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (StaffKey) Row() *Staff { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k StaffKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (StaffKey) TakeFrom(b Key) (k StaffKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -65,15 +65,15 @@ type MemberNumberKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MemberNumberKey) Row() *MemberNumber { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MemberNumberKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MemberNumberKey) TakeFrom(b Key) (k MemberNumberKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
@@ -85,22 +85,22 @@ type HiddenMessageKey struct {
 	Seq    uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (HiddenMessageKey) Row() *HiddenMessage { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k HiddenMessageKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (HiddenMessageKey) TakeFrom(b Key) (k HiddenMessageKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
 
-// HiddenMessageByMember names the rows whose keys begin so.
+// HiddenMessageByMember returns the prefix of all keys that start with the given values.
 func HiddenMessageByMember(member uint32) Prefix[HiddenMessageKey] {
 	return Prefix[HiddenMessageKey](Key(nil).U32(member))
 }
@@ -110,15 +110,15 @@ type HiddenCountKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (HiddenCountKey) Row() *HiddenCount { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k HiddenCountKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (HiddenCountKey) TakeFrom(b Key) (k HiddenCountKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -131,15 +131,15 @@ type MessageBitmapKey struct {
 	Block  uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MessageBitmapKey) Row() *MessageBitmap { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MessageBitmapKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U32(k.Mark).U64(k.Block)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MessageBitmapKey) TakeFrom(b Key) (k MessageBitmapKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Mark, b = b.TakeU32()
@@ -147,12 +147,12 @@ func (MessageBitmapKey) TakeFrom(b Key) (k MessageBitmapKey, rest Key) {
 	return k, b
 }
 
-// MessageBitmapByMember names the rows whose keys begin so.
+// MessageBitmapByMember returns the prefix of all keys that start with the given values.
 func MessageBitmapByMember(member uint32) Prefix[MessageBitmapKey] {
 	return Prefix[MessageBitmapKey](Key(nil).U32(member))
 }
 
-// MessageBitmapByMemberMark names the rows whose keys begin so.
+// MessageBitmapByMemberMark returns the prefix of all keys that start with the given values.
 func MessageBitmapByMemberMark(member uint32, mark uint32) Prefix[MessageBitmapKey] {
 	return Prefix[MessageBitmapKey](Key(nil).U32(member).U32(mark))
 }
@@ -163,22 +163,22 @@ type RecentlyHiddenKey struct {
 	Time   uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RecentlyHiddenKey) Row() *RecentlyHidden { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RecentlyHiddenKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U32(k.Time)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RecentlyHiddenKey) TakeFrom(b Key) (k RecentlyHiddenKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Time, b = b.TakeU32()
 	return k, b
 }
 
-// RecentlyHiddenByMember names the rows whose keys begin so.
+// RecentlyHiddenByMember returns the prefix of all keys that start with the given values.
 func RecentlyHiddenByMember(member uint32) Prefix[RecentlyHiddenKey] {
 	return Prefix[RecentlyHiddenKey](Key(nil).U32(member))
 }

@@ -8,15 +8,15 @@ type DeviceKey struct {
 	Device string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DeviceKey) Row() *Device { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DeviceKey) AppendTo(b Key) Key {
 	return b.Str(k.Device)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DeviceKey) TakeFrom(b Key) (k DeviceKey, rest Key) {
 	k.Device, b = b.TakeStr()
 	return k, b

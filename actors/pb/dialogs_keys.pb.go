@@ -8,15 +8,15 @@ type DialogKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DialogKey) Row() *Dialog { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DialogKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DialogKey) TakeFrom(b Key) (k DialogKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type DialogEntryKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DialogEntryKey) Row() *DialogEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DialogEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DialogEntryKey) TakeFrom(b Key) (k DialogEntryKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b

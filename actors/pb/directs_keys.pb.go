@@ -8,15 +8,15 @@ type DirectAccessKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DirectAccessKey) Row() *DirectAccess { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DirectAccessKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DirectAccessKey) TakeFrom(b Key) (k DirectAccessKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type DirectoryListingKey struct {
 	Post uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DirectoryListingKey) Row() *DirectoryListing { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DirectoryListingKey) AppendTo(b Key) Key {
 	return b.U64(k.Post)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DirectoryListingKey) TakeFrom(b Key) (k DirectoryListingKey, rest Key) {
 	k.Post, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type DirectoryEntryKey struct {
 	Entry uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DirectoryEntryKey) Row() *DirectoryEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DirectoryEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Entry)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DirectoryEntryKey) TakeFrom(b Key) (k DirectoryEntryKey, rest Key) {
 	k.Entry, b = b.TakeU64()
 	return k, b
@@ -47,22 +47,22 @@ type KeyedEntryKey struct {
 	Place uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (KeyedEntryKey) Row() *KeyedEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k KeyedEntryKey) AppendTo(b Key) Key {
 	return b.U64(k.Hash).U64(k.Place)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (KeyedEntryKey) TakeFrom(b Key) (k KeyedEntryKey, rest Key) {
 	k.Hash, b = b.TakeU64()
 	k.Place, b = b.TakeU64()
 	return k, b
 }
 
-// KeyedEntryByHash names the rows whose keys begin so.
+// KeyedEntryByHash returns the prefix of all keys that start with the given values.
 func KeyedEntryByHash(hash uint64) Prefix[KeyedEntryKey] {
 	return Prefix[KeyedEntryKey](Key(nil).U64(hash))
 }
@@ -73,22 +73,22 @@ type DismissalKey struct {
 	Post         uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DismissalKey) Row() *Dismissal { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DismissalKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DismissalKey) TakeFrom(b Key) (k DismissalKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// DismissalByConversation names the rows whose keys begin so.
+// DismissalByConversation returns the prefix of all keys that start with the given values.
 func DismissalByConversation(conversation uint64) Prefix[DismissalKey] {
 	return Prefix[DismissalKey](Key(nil).U64(conversation))
 }

@@ -8,15 +8,15 @@ type ReportedWordsKey struct {
 	Part uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReportedWordsKey) Row() *ReportedWords { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReportedWordsKey) AppendTo(b Key) Key {
 	return b.U32(k.Part)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReportedWordsKey) TakeFrom(b Key) (k ReportedWordsKey, rest Key) {
 	k.Part, b = b.TakeU32()
 	return k, b
@@ -28,22 +28,22 @@ type WaitingWordKey struct {
 	Word string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (WaitingWordKey) Row() *WaitingWord { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k WaitingWordKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).Rest(k.Word)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (WaitingWordKey) TakeFrom(b Key) (k WaitingWordKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.Word, b = b.TakeRest()
 	return k, b
 }
 
-// WaitingWordByHour names the rows whose keys begin so.
+// WaitingWordByHour returns the prefix of all keys that start with the given values.
 func WaitingWordByHour(hour uint32) Prefix[WaitingWordKey] {
 	return Prefix[WaitingWordKey](Key(nil).U32(hour))
 }
@@ -54,22 +54,22 @@ type MeetingKey struct {
 	Part uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetingKey) Row() *Meeting { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetingKey) AppendTo(b Key) Key {
 	return b.U64(k.User).U32(k.Part)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetingKey) TakeFrom(b Key) (k MeetingKey, rest Key) {
 	k.User, b = b.TakeU64()
 	k.Part, b = b.TakeU32()
 	return k, b
 }
 
-// MeetingByUser names the rows whose keys begin so.
+// MeetingByUser returns the prefix of all keys that start with the given values.
 func MeetingByUser(user uint64) Prefix[MeetingKey] {
 	return Prefix[MeetingKey](Key(nil).U64(user))
 }
@@ -79,15 +79,15 @@ type MeetingLinkKey struct {
 	Entity Entity
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetingLinkKey) Row() *MeetingLink { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetingLinkKey) AppendTo(b Key) Key {
 	return b.Entity(k.Entity)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetingLinkKey) TakeFrom(b Key) (k MeetingLinkKey, rest Key) {
 	k.Entity, b = b.TakeEntity()
 	return k, b
@@ -98,15 +98,15 @@ type EncounterKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (EncounterKey) Row() *Encounter { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k EncounterKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (EncounterKey) TakeFrom(b Key) (k EncounterKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type OwnFileKey struct {
 	Id uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnFileKey) Row() *OwnFile { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnFileKey) AppendTo(b Key) Key {
 	return b.U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnFileKey) TakeFrom(b Key) (k OwnFileKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type MessageFilesKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MessageFilesKey) Row() *MessageFiles { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MessageFilesKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MessageFilesKey) TakeFrom(b Key) (k MessageFilesKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -47,22 +47,22 @@ type OpenedOnceKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OpenedOnceKey) Row() *OpenedOnce { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OpenedOnceKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OpenedOnceKey) TakeFrom(b Key) (k OpenedOnceKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Member, b = b.TakeU32()
 	return k, b
 }
 
-// OpenedOnceBySeq names the rows whose keys begin so.
+// OpenedOnceBySeq returns the prefix of all keys that start with the given values.
 func OpenedOnceBySeq(seq uint64) Prefix[OpenedOnceKey] {
 	return Prefix[OpenedOnceKey](Key(nil).U64(seq))
 }
@@ -72,15 +72,15 @@ type FileSenderKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FileSenderKey) Row() *FileSender { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FileSenderKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FileSenderKey) TakeFrom(b Key) (k FileSenderKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -91,15 +91,15 @@ type IndexedBlobKey struct {
 	Content string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (IndexedBlobKey) Row() *IndexedBlob { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k IndexedBlobKey) AppendTo(b Key) Key {
 	return b.Str(k.Content)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (IndexedBlobKey) TakeFrom(b Key) (k IndexedBlobKey, rest Key) {
 	k.Content, b = b.TakeStr()
 	return k, b
@@ -110,15 +110,15 @@ type DiscardedObjectKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DiscardedObjectKey) Row() *DiscardedObject { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DiscardedObjectKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DiscardedObjectKey) TakeFrom(b Key) (k DiscardedObjectKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

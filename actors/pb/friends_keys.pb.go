@@ -8,15 +8,15 @@ type PendingFriendKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PendingFriendKey) Row() *PendingFriend { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PendingFriendKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PendingFriendKey) TakeFrom(b Key) (k PendingFriendKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type FriendSideKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FriendSideKey) Row() *FriendSide { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FriendSideKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FriendSideKey) TakeFrom(b Key) (k FriendSideKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type BanKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (BanKey) Row() *Ban { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k BanKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (BanKey) TakeFrom(b Key) (k BanKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type InvitedPersonKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (InvitedPersonKey) Row() *InvitedPerson { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k InvitedPersonKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (InvitedPersonKey) TakeFrom(b Key) (k InvitedPersonKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -46,15 +46,15 @@ type InvitationKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (InvitationKey) Row() *Invitation { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k InvitationKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (InvitationKey) TakeFrom(b Key) (k InvitationKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
@@ -65,15 +65,15 @@ type AdderKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (AdderKey) Row() *Adder { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k AdderKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (AdderKey) TakeFrom(b Key) (k AdderKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type GuardedMinorKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (GuardedMinorKey) Row() *GuardedMinor { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k GuardedMinorKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (GuardedMinorKey) TakeFrom(b Key) (k GuardedMinorKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

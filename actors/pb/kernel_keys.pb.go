@@ -8,15 +8,15 @@ type LogKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (LogKey) Row() *Log { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k LogKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (LogKey) TakeFrom(b Key) (k LogKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -29,15 +29,15 @@ type StoredReplyKey struct {
 	Request uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (StoredReplyKey) Row() *StoredReply { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k StoredReplyKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).U64(k.User).U64(k.Request)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (StoredReplyKey) TakeFrom(b Key) (k StoredReplyKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.User, b = b.TakeU64()
@@ -45,12 +45,12 @@ func (StoredReplyKey) TakeFrom(b Key) (k StoredReplyKey, rest Key) {
 	return k, b
 }
 
-// StoredReplyByHour names the rows whose keys begin so.
+// StoredReplyByHour returns the prefix of all keys that start with the given values.
 func StoredReplyByHour(hour uint32) Prefix[StoredReplyKey] {
 	return Prefix[StoredReplyKey](Key(nil).U32(hour))
 }
 
-// StoredReplyByHourUser names the rows whose keys begin so.
+// StoredReplyByHourUser returns the prefix of all keys that start with the given values.
 func StoredReplyByHourUser(hour uint32, user uint64) Prefix[StoredReplyKey] {
 	return Prefix[StoredReplyKey](Key(nil).U32(hour).U64(user))
 }
@@ -61,22 +61,22 @@ type InboxPositionKey struct {
 	Again string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (InboxPositionKey) Row() *InboxPosition { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k InboxPositionKey) AppendTo(b Key) Key {
 	return b.Entity(k.From).Rest(k.Again)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (InboxPositionKey) TakeFrom(b Key) (k InboxPositionKey, rest Key) {
 	k.From, b = b.TakeEntity()
 	k.Again, b = b.TakeRest()
 	return k, b
 }
 
-// InboxPositionByFrom names the rows whose keys begin so.
+// InboxPositionByFrom returns the prefix of all keys that start with the given values.
 func InboxPositionByFrom(from Entity) Prefix[InboxPositionKey] {
 	return Prefix[InboxPositionKey](Key(nil).Entity(from))
 }
@@ -88,15 +88,15 @@ type OutboxKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OutboxKey) Row() *Outbox { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OutboxKey) AppendTo(b Key) Key {
 	return b.Entity(k.From).Entity(k.To).U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OutboxKey) TakeFrom(b Key) (k OutboxKey, rest Key) {
 	k.From, b = b.TakeEntity()
 	k.To, b = b.TakeEntity()
@@ -104,12 +104,12 @@ func (OutboxKey) TakeFrom(b Key) (k OutboxKey, rest Key) {
 	return k, b
 }
 
-// OutboxByFrom names the rows whose keys begin so.
+// OutboxByFrom returns the prefix of all keys that start with the given values.
 func OutboxByFrom(from Entity) Prefix[OutboxKey] {
 	return Prefix[OutboxKey](Key(nil).Entity(from))
 }
 
-// OutboxByFromTo names the rows whose keys begin so.
+// OutboxByFromTo returns the prefix of all keys that start with the given values.
 func OutboxByFromTo(from Entity, to Entity) Prefix[OutboxKey] {
 	return Prefix[OutboxKey](Key(nil).Entity(from).Entity(to))
 }
@@ -121,15 +121,15 @@ type DeadLetterKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DeadLetterKey) Row() *DeadLetter { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DeadLetterKey) AppendTo(b Key) Key {
 	return b.Entity(k.From).Entity(k.To).U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DeadLetterKey) TakeFrom(b Key) (k DeadLetterKey, rest Key) {
 	k.From, b = b.TakeEntity()
 	k.To, b = b.TakeEntity()
@@ -137,12 +137,12 @@ func (DeadLetterKey) TakeFrom(b Key) (k DeadLetterKey, rest Key) {
 	return k, b
 }
 
-// DeadLetterByFrom names the rows whose keys begin so.
+// DeadLetterByFrom returns the prefix of all keys that start with the given values.
 func DeadLetterByFrom(from Entity) Prefix[DeadLetterKey] {
 	return Prefix[DeadLetterKey](Key(nil).Entity(from))
 }
 
-// DeadLetterByFromTo names the rows whose keys begin so.
+// DeadLetterByFromTo returns the prefix of all keys that start with the given values.
 func DeadLetterByFromTo(from Entity, to Entity) Prefix[DeadLetterKey] {
 	return Prefix[DeadLetterKey](Key(nil).Entity(from).Entity(to))
 }
@@ -153,22 +153,22 @@ type TimerKey struct {
 	Name   string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TimerKey) Row() *Timer { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TimerKey) AppendTo(b Key) Key {
 	return b.Str(k.Method).Rest(k.Name)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TimerKey) TakeFrom(b Key) (k TimerKey, rest Key) {
 	k.Method, b = b.TakeStr()
 	k.Name, b = b.TakeRest()
 	return k, b
 }
 
-// TimerByMethod names the rows whose keys begin so.
+// TimerByMethod returns the prefix of all keys that start with the given values.
 func TimerByMethod(method string) Prefix[TimerKey] {
 	return Prefix[TimerKey](Key(nil).Str(method))
 }
@@ -181,15 +181,15 @@ type TimerIndexKey struct {
 	Name   string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TimerIndexKey) Row() *TimerIndex { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TimerIndexKey) AppendTo(b Key) Key {
 	return b.U64(k.At).Entity(k.Entity).Str(k.Method).Rest(k.Name)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TimerIndexKey) TakeFrom(b Key) (k TimerIndexKey, rest Key) {
 	k.At, b = b.TakeU64()
 	k.Entity, b = b.TakeEntity()
@@ -198,17 +198,17 @@ func (TimerIndexKey) TakeFrom(b Key) (k TimerIndexKey, rest Key) {
 	return k, b
 }
 
-// TimerIndexByAt names the rows whose keys begin so.
+// TimerIndexByAt returns the prefix of all keys that start with the given values.
 func TimerIndexByAt(at uint64) Prefix[TimerIndexKey] {
 	return Prefix[TimerIndexKey](Key(nil).U64(at))
 }
 
-// TimerIndexByAtEntity names the rows whose keys begin so.
+// TimerIndexByAtEntity returns the prefix of all keys that start with the given values.
 func TimerIndexByAtEntity(at uint64, entity Entity) Prefix[TimerIndexKey] {
 	return Prefix[TimerIndexKey](Key(nil).U64(at).Entity(entity))
 }
 
-// TimerIndexByAtEntityMethod names the rows whose keys begin so.
+// TimerIndexByAtEntityMethod returns the prefix of all keys that start with the given values.
 func TimerIndexByAtEntityMethod(at uint64, entity Entity, method string) Prefix[TimerIndexKey] {
 	return Prefix[TimerIndexKey](Key(nil).U64(at).Entity(entity).Str(method))
 }
@@ -218,15 +218,15 @@ type JournalKey struct {
 	Commit uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (JournalKey) Row() *Journal { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k JournalKey) AppendTo(b Key) Key {
 	return b.U64(k.Commit)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (JournalKey) TakeFrom(b Key) (k JournalKey, rest Key) {
 	k.Commit, b = b.TakeU64()
 	return k, b
@@ -237,15 +237,15 @@ type InspectionKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (InspectionKey) Row() *Inspection { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k InspectionKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (InspectionKey) TakeFrom(b Key) (k InspectionKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b
@@ -256,15 +256,15 @@ type ClusterStateKey struct {
 	Name string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ClusterStateKey) Row() *ClusterState { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ClusterStateKey) AppendTo(b Key) Key {
 	return b.Str(k.Name)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ClusterStateKey) TakeFrom(b Key) (k ClusterStateKey, rest Key) {
 	k.Name, b = b.TakeStr()
 	return k, b
@@ -275,15 +275,15 @@ type TenantNumberKey struct {
 	Tenant string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TenantNumberKey) Row() *TenantNumber { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TenantNumberKey) AppendTo(b Key) Key {
 	return b.Str(k.Tenant)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TenantNumberKey) TakeFrom(b Key) (k TenantNumberKey, rest Key) {
 	k.Tenant, b = b.TakeStr()
 	return k, b

@@ -9,22 +9,22 @@ type LiveShareKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (LiveShareKey) Row() *LiveShare { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k LiveShareKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (LiveShareKey) TakeFrom(b Key) (k LiveShareKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Member, b = b.TakeU32()
 	return k, b
 }
 
-// LiveShareBySeq names the rows whose keys begin so.
+// LiveShareBySeq returns the prefix of all keys that start with the given values.
 func LiveShareBySeq(seq uint64) Prefix[LiveShareKey] {
 	return Prefix[LiveShareKey](Key(nil).U64(seq))
 }
@@ -34,15 +34,15 @@ type OwnLiveShareKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnLiveShareKey) Row() *OwnLiveShare { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnLiveShareKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnLiveShareKey) TakeFrom(b Key) (k OwnLiveShareKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b

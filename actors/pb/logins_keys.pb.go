@@ -8,15 +8,15 @@ type FormerHolderKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FormerHolderKey) Row() *FormerHolder { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FormerHolderKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FormerHolderKey) TakeFrom(b Key) (k FormerHolderKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type KnownDeviceKey struct {
 	Device string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (KnownDeviceKey) Row() *KnownDevice { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k KnownDeviceKey) AppendTo(b Key) Key {
 	return b.Str(k.Device)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (KnownDeviceKey) TakeFrom(b Key) (k KnownDeviceKey, rest Key) {
 	k.Device, b = b.TakeStr()
 	return k, b
@@ -46,15 +46,15 @@ type UsedProofKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (UsedProofKey) Row() *UsedProof { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k UsedProofKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (UsedProofKey) TakeFrom(b Key) (k UsedProofKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b
@@ -65,15 +65,15 @@ type FormerNameKey struct {
 	Number uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FormerNameKey) Row() *FormerName { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FormerNameKey) AppendTo(b Key) Key {
 	return b.U64(k.Number)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FormerNameKey) TakeFrom(b Key) (k FormerNameKey, rest Key) {
 	k.Number, b = b.TakeU64()
 	return k, b

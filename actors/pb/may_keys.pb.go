@@ -8,15 +8,15 @@ type PrivacyRuleKey struct {
 	Act uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PrivacyRuleKey) Row() *PrivacyRule { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PrivacyRuleKey) AppendTo(b Key) Key {
 	return b.U32(k.Act)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PrivacyRuleKey) TakeFrom(b Key) (k PrivacyRuleKey, rest Key) {
 	k.Act, b = b.TakeU32()
 	return k, b
@@ -28,22 +28,22 @@ type PrivacyExceptionKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PrivacyExceptionKey) Row() *PrivacyException { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PrivacyExceptionKey) AppendTo(b Key) Key {
 	return b.U32(k.Act).U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PrivacyExceptionKey) TakeFrom(b Key) (k PrivacyExceptionKey, rest Key) {
 	k.Act, b = b.TakeU32()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// PrivacyExceptionByAct names the rows whose keys begin so.
+// PrivacyExceptionByAct returns the prefix of all keys that start with the given values.
 func PrivacyExceptionByAct(act uint32) Prefix[PrivacyExceptionKey] {
 	return Prefix[PrivacyExceptionKey](Key(nil).U32(act))
 }
@@ -53,15 +53,15 @@ type BlockedPersonKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (BlockedPersonKey) Row() *BlockedPerson { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k BlockedPersonKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (BlockedPersonKey) TakeFrom(b Key) (k BlockedPersonKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -72,15 +72,15 @@ type FriendKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FriendKey) Row() *Friend { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FriendKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FriendKey) TakeFrom(b Key) (k FriendKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -91,15 +91,15 @@ type SavedContactKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (SavedContactKey) Row() *SavedContact { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k SavedContactKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (SavedContactKey) TakeFrom(b Key) (k SavedContactKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -110,15 +110,15 @@ type MutualWaveKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MutualWaveKey) Row() *MutualWave { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MutualWaveKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MutualWaveKey) TakeFrom(b Key) (k MutualWaveKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b

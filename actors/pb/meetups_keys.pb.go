@@ -8,15 +8,15 @@ type MeetupKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetupKey) Row() *Meetup { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetupKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetupKey) TakeFrom(b Key) (k MeetupKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -28,22 +28,22 @@ type MeetupAddressKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetupAddressKey) Row() *MeetupAddress { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetupAddressKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetupAddressKey) TakeFrom(b Key) (k MeetupAddressKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Member, b = b.TakeU32()
 	return k, b
 }
 
-// MeetupAddressBySeq names the rows whose keys begin so.
+// MeetupAddressBySeq returns the prefix of all keys that start with the given values.
 func MeetupAddressBySeq(seq uint64) Prefix[MeetupAddressKey] {
 	return Prefix[MeetupAddressKey](Key(nil).U64(seq))
 }
@@ -53,15 +53,15 @@ type OpenMeetupKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OpenMeetupKey) Row() *OpenMeetup { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OpenMeetupKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OpenMeetupKey) TakeFrom(b Key) (k OpenMeetupKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -73,22 +73,22 @@ type MeetupTallyKey struct {
 	Date uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetupTallyKey) Row() *MeetupTally { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetupTallyKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Date)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetupTallyKey) TakeFrom(b Key) (k MeetupTallyKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Date, b = b.TakeU32()
 	return k, b
 }
 
-// MeetupTallyBySeq names the rows whose keys begin so.
+// MeetupTallyBySeq returns the prefix of all keys that start with the given values.
 func MeetupTallyBySeq(seq uint64) Prefix[MeetupTallyKey] {
 	return Prefix[MeetupTallyKey](Key(nil).U64(seq))
 }
@@ -100,15 +100,15 @@ type MeetupAnswerKey struct {
 	Date   uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetupAnswerKey) Row() *MeetupAnswer { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetupAnswerKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.Seq).U32(k.Date)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetupAnswerKey) TakeFrom(b Key) (k MeetupAnswerKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Seq, b = b.TakeU64()
@@ -116,12 +116,12 @@ func (MeetupAnswerKey) TakeFrom(b Key) (k MeetupAnswerKey, rest Key) {
 	return k, b
 }
 
-// MeetupAnswerByMember names the rows whose keys begin so.
+// MeetupAnswerByMember returns the prefix of all keys that start with the given values.
 func MeetupAnswerByMember(member uint32) Prefix[MeetupAnswerKey] {
 	return Prefix[MeetupAnswerKey](Key(nil).U32(member))
 }
 
-// MeetupAnswerByMemberSeq names the rows whose keys begin so.
+// MeetupAnswerByMemberSeq returns the prefix of all keys that start with the given values.
 func MeetupAnswerByMemberSeq(member uint32, seq uint64) Prefix[MeetupAnswerKey] {
 	return Prefix[MeetupAnswerKey](Key(nil).U32(member).U64(seq))
 }
@@ -134,15 +134,15 @@ type MeetupTicketKey struct {
 	Ticket uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MeetupTicketKey) Row() *MeetupTicket { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MeetupTicketKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Date).U32(k.State).U64(k.Ticket)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MeetupTicketKey) TakeFrom(b Key) (k MeetupTicketKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Date, b = b.TakeU32()
@@ -151,17 +151,17 @@ func (MeetupTicketKey) TakeFrom(b Key) (k MeetupTicketKey, rest Key) {
 	return k, b
 }
 
-// MeetupTicketBySeq names the rows whose keys begin so.
+// MeetupTicketBySeq returns the prefix of all keys that start with the given values.
 func MeetupTicketBySeq(seq uint64) Prefix[MeetupTicketKey] {
 	return Prefix[MeetupTicketKey](Key(nil).U64(seq))
 }
 
-// MeetupTicketBySeqDate names the rows whose keys begin so.
+// MeetupTicketBySeqDate returns the prefix of all keys that start with the given values.
 func MeetupTicketBySeqDate(seq uint64, date uint32) Prefix[MeetupTicketKey] {
 	return Prefix[MeetupTicketKey](Key(nil).U64(seq).U32(date))
 }
 
-// MeetupTicketBySeqDateState names the rows whose keys begin so.
+// MeetupTicketBySeqDateState returns the prefix of all keys that start with the given values.
 func MeetupTicketBySeqDateState(seq uint64, date uint32, state uint32) Prefix[MeetupTicketKey] {
 	return Prefix[MeetupTicketKey](Key(nil).U64(seq).U32(date).U32(state))
 }
@@ -171,15 +171,15 @@ type CalendarKey struct {
 	Tribe uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CalendarKey) Row() *Calendar { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CalendarKey) AppendTo(b Key) Key {
 	return b.U64(k.Tribe)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CalendarKey) TakeFrom(b Key) (k CalendarKey, rest Key) {
 	k.Tribe, b = b.TakeU64()
 	return k, b

@@ -9,22 +9,22 @@ type ForwardedCopiesKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ForwardedCopiesKey) Row() *ForwardedCopies { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ForwardedCopiesKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ForwardedCopiesKey) TakeFrom(b Key) (k ForwardedCopiesKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// ForwardedCopiesBySeq names the rows whose keys begin so.
+// ForwardedCopiesBySeq returns the prefix of all keys that start with the given values.
 func ForwardedCopiesBySeq(seq uint64) Prefix[ForwardedCopiesKey] {
 	return Prefix[ForwardedCopiesKey](Key(nil).U64(seq))
 }
@@ -34,15 +34,15 @@ type ForwardedFromKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ForwardedFromKey) Row() *ForwardedFrom { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ForwardedFromKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ForwardedFromKey) TakeFrom(b Key) (k ForwardedFromKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type MemberAttributesKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MemberAttributesKey) Row() *MemberAttributes { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MemberAttributesKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MemberAttributesKey) TakeFrom(b Key) (k MemberAttributesKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
@@ -27,15 +27,15 @@ type ApplicantKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ApplicantKey) Row() *Applicant { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ApplicantKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ApplicantKey) TakeFrom(b Key) (k ApplicantKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -46,15 +46,15 @@ type OwnJoinRequestKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnJoinRequestKey) Row() *OwnJoinRequest { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnJoinRequestKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnJoinRequestKey) TakeFrom(b Key) (k OwnJoinRequestKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
@@ -65,15 +65,15 @@ type InviteLinkKey struct {
 	Id uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (InviteLinkKey) Row() *InviteLink { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k InviteLinkKey) AppendTo(b Key) Key {
 	return b.U32(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (InviteLinkKey) TakeFrom(b Key) (k InviteLinkKey, rest Key) {
 	k.Id, b = b.TakeU32()
 	return k, b

@@ -9,22 +9,22 @@ type DistrictPersonKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DistrictPersonKey) Row() *DistrictPerson { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DistrictPersonKey) AppendTo(b Key) Key {
 	return b.U64(k.Area).U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DistrictPersonKey) TakeFrom(b Key) (k DistrictPersonKey, rest Key) {
 	k.Area, b = b.TakeU64()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// DistrictPersonByArea names the rows whose keys begin so.
+// DistrictPersonByArea returns the prefix of all keys that start with the given values.
 func DistrictPersonByArea(area uint64) Prefix[DistrictPersonKey] {
 	return Prefix[DistrictPersonKey](Key(nil).U64(area))
 }

@@ -9,22 +9,22 @@ type PostNoticeKey struct {
 	Post         uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PostNoticeKey) Row() *PostNotice { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PostNoticeKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Post)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PostNoticeKey) TakeFrom(b Key) (k PostNoticeKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Post, b = b.TakeU64()
 	return k, b
 }
 
-// PostNoticeByConversation names the rows whose keys begin so.
+// PostNoticeByConversation returns the prefix of all keys that start with the given values.
 func PostNoticeByConversation(conversation uint64) Prefix[PostNoticeKey] {
 	return Prefix[PostNoticeKey](Key(nil).U64(conversation))
 }

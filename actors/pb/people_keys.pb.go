@@ -8,15 +8,15 @@ type DailyQuotaKey struct {
 	Name string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DailyQuotaKey) Row() *DailyQuota { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DailyQuotaKey) AppendTo(b Key) Key {
 	return b.Rest(k.Name)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DailyQuotaKey) TakeFrom(b Key) (k DailyQuotaKey, rest Key) {
 	k.Name, b = b.TakeRest()
 	return k, b

@@ -8,15 +8,15 @@ type PinnedMessageKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PinnedMessageKey) Row() *PinnedMessage { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PinnedMessageKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PinnedMessageKey) TakeFrom(b Key) (k PinnedMessageKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

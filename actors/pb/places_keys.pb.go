@@ -9,22 +9,22 @@ type DistrictPlaceKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (DistrictPlaceKey) Row() *DistrictPlace { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k DistrictPlaceKey) AppendTo(b Key) Key {
 	return b.U32(k.Rank).U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (DistrictPlaceKey) TakeFrom(b Key) (k DistrictPlaceKey, rest Key) {
 	k.Rank, b = b.TakeU32()
 	k.Conversation, b = b.TakeU64()
 	return k, b
 }
 
-// DistrictPlaceByRank names the rows whose keys begin so.
+// DistrictPlaceByRank returns the prefix of all keys that start with the given values.
 func DistrictPlaceByRank(rank uint32) Prefix[DistrictPlaceKey] {
 	return Prefix[DistrictPlaceKey](Key(nil).U32(rank))
 }
@@ -34,15 +34,15 @@ type OwnPlaceKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnPlaceKey) Row() *OwnPlace { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnPlaceKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnPlaceKey) TakeFrom(b Key) (k OwnPlaceKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type PollKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PollKey) Row() *Poll { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PollKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PollKey) TakeFrom(b Key) (k PollKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type PollTallyKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PollTallyKey) Row() *PollTally { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PollTallyKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PollTallyKey) TakeFrom(b Key) (k PollTallyKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -47,22 +47,22 @@ type PollVoteKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PollVoteKey) Row() *PollVote { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PollVoteKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PollVoteKey) TakeFrom(b Key) (k PollVoteKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Member, b = b.TakeU32()
 	return k, b
 }
 
-// PollVoteBySeq names the rows whose keys begin so.
+// PollVoteBySeq returns the prefix of all keys that start with the given values.
 func PollVoteBySeq(seq uint64) Prefix[PollVoteKey] {
 	return Prefix[PollVoteKey](Key(nil).U64(seq))
 }

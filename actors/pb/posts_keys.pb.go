@@ -8,15 +8,15 @@ type PostSettingsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PostSettingsKey) Row() *PostSettings { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PostSettingsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PostSettingsKey) TakeFrom(b Key) (k PostSettingsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type PostTagsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PostTagsKey) Row() *PostTags { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PostTagsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PostTagsKey) TakeFrom(b Key) (k PostTagsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -47,22 +47,22 @@ type TaggedPostKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TaggedPostKey) Row() *TaggedPost { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TaggedPostKey) AppendTo(b Key) Key {
 	return b.U64(k.Tag).U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TaggedPostKey) TakeFrom(b Key) (k TaggedPostKey, rest Key) {
 	k.Tag, b = b.TakeU64()
 	k.Seq, b = b.TakeU64()
 	return k, b
 }
 
-// TaggedPostByTag names the rows whose keys begin so.
+// TaggedPostByTag returns the prefix of all keys that start with the given values.
 func TaggedPostByTag(tag uint64) Prefix[TaggedPostKey] {
 	return Prefix[TaggedPostKey](Key(nil).U64(tag))
 }
@@ -72,15 +72,15 @@ type PostViewersKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PostViewersKey) Row() *PostViewers { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PostViewersKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PostViewersKey) TakeFrom(b Key) (k PostViewersKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -9,22 +9,22 @@ type PushTokenKey struct {
 	Holder Entity
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PushTokenKey) Row() *PushToken { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PushTokenKey) AppendTo(b Key) Key {
 	return b.Str(k.Device).Entity(k.Holder)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PushTokenKey) TakeFrom(b Key) (k PushTokenKey, rest Key) {
 	k.Device, b = b.TakeStr()
 	k.Holder, b = b.TakeEntity()
 	return k, b
 }
 
-// PushTokenByDevice names the rows whose keys begin so.
+// PushTokenByDevice returns the prefix of all keys that start with the given values.
 func PushTokenByDevice(device string) Prefix[PushTokenKey] {
 	return Prefix[PushTokenKey](Key(nil).Str(device))
 }
@@ -34,15 +34,15 @@ type PushNotifyAllKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PushNotifyAllKey) Row() *PushNotifyAll { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PushNotifyAllKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PushNotifyAllKey) TakeFrom(b Key) (k PushNotifyAllKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -53,15 +53,15 @@ type PushQueueKey struct {
 	Device string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (PushQueueKey) Row() *PushQueue { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k PushQueueKey) AppendTo(b Key) Key {
 	return b.Str(k.Device)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (PushQueueKey) TakeFrom(b Key) (k PushQueueKey, rest Key) {
 	k.Device, b = b.TakeStr()
 	return k, b

@@ -9,22 +9,22 @@ type ReactionKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReactionKey) Row() *Reaction { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReactionKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq).U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReactionKey) TakeFrom(b Key) (k ReactionKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	k.Member, b = b.TakeU32()
 	return k, b
 }
 
-// ReactionBySeq names the rows whose keys begin so.
+// ReactionBySeq returns the prefix of all keys that start with the given values.
 func ReactionBySeq(seq uint64) Prefix[ReactionKey] {
 	return Prefix[ReactionKey](Key(nil).U64(seq))
 }
@@ -34,15 +34,15 @@ type ReactionCountsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReactionCountsKey) Row() *ReactionCounts { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReactionCountsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReactionCountsKey) TakeFrom(b Key) (k ReactionCountsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type ReadMarkerKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReadMarkerKey) Row() *ReadMarker { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReadMarkerKey) AppendTo(b Key) Key {
 	return b.U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReadMarkerKey) TakeFrom(b Key) (k ReadMarkerKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	return k, b
@@ -27,15 +27,15 @@ type MentionsKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MentionsKey) Row() *Mentions { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MentionsKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MentionsKey) TakeFrom(b Key) (k MentionsKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -9,22 +9,22 @@ type ReminderKey struct {
 	Message      uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReminderKey) Row() *Reminder { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReminderKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation).U64(k.Message)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReminderKey) TakeFrom(b Key) (k ReminderKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	k.Message, b = b.TakeU64()
 	return k, b
 }
 
-// ReminderByConversation names the rows whose keys begin so.
+// ReminderByConversation returns the prefix of all keys that start with the given values.
 func ReminderByConversation(conversation uint64) Prefix[ReminderKey] {
 	return Prefix[ReminderKey](Key(nil).U64(conversation))
 }

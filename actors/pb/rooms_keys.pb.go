@@ -8,15 +8,15 @@ type RoomStatusKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RoomStatusKey) Row() *RoomStatus { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RoomStatusKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RoomStatusKey) TakeFrom(b Key) (k RoomStatusKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -27,15 +27,15 @@ type RoomAttributeKey struct {
 	Key string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RoomAttributeKey) Row() *RoomAttribute { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RoomAttributeKey) AppendTo(b Key) Key {
 	return b.Str(k.Key)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RoomAttributeKey) TakeFrom(b Key) (k RoomAttributeKey, rest Key) {
 	k.Key, b = b.TakeStr()
 	return k, b
@@ -46,15 +46,15 @@ type OwnRoomKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnRoomKey) Row() *OwnRoom { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnRoomKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnRoomKey) TakeFrom(b Key) (k OwnRoomKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b

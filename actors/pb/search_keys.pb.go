@@ -8,15 +8,15 @@ type FrequentForgottenKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (FrequentForgottenKey) Row() *FrequentForgotten { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k FrequentForgottenKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (FrequentForgottenKey) TakeFrom(b Key) (k FrequentForgottenKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b

@@ -10,15 +10,15 @@ type SecurityEntryKey struct {
 	Small  uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (SecurityEntryKey) Row() *SecurityEntry { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k SecurityEntryKey) AppendTo(b Key) Key {
 	return b.U32(k.Hour).U64(k.Number).U32(k.Small)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (SecurityEntryKey) TakeFrom(b Key) (k SecurityEntryKey, rest Key) {
 	k.Hour, b = b.TakeU32()
 	k.Number, b = b.TakeU64()
@@ -26,12 +26,12 @@ func (SecurityEntryKey) TakeFrom(b Key) (k SecurityEntryKey, rest Key) {
 	return k, b
 }
 
-// SecurityEntryByHour names the rows whose keys begin so.
+// SecurityEntryByHour returns the prefix of all keys that start with the given values.
 func SecurityEntryByHour(hour uint32) Prefix[SecurityEntryKey] {
 	return Prefix[SecurityEntryKey](Key(nil).U32(hour))
 }
 
-// SecurityEntryByHourNumber names the rows whose keys begin so.
+// SecurityEntryByHourNumber returns the prefix of all keys that start with the given values.
 func SecurityEntryByHourNumber(hour uint32, number uint64) Prefix[SecurityEntryKey] {
 	return Prefix[SecurityEntryKey](Key(nil).U32(hour).U64(number))
 }

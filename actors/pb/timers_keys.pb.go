@@ -8,15 +8,15 @@ type RetentionPeriodKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RetentionPeriodKey) Row() *RetentionPeriod { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RetentionPeriodKey) AppendTo(b Key) Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RetentionPeriodKey) TakeFrom(b Key) (k RetentionPeriodKey, rest Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b
@@ -28,22 +28,22 @@ type ScheduledMessageKey struct {
 	Id     uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ScheduledMessageKey) Row() *ScheduledMessage { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ScheduledMessageKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ScheduledMessageKey) TakeFrom(b Key) (k ScheduledMessageKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Id, b = b.TakeU64()
 	return k, b
 }
 
-// ScheduledMessageByMember names the rows whose keys begin so.
+// ScheduledMessageByMember returns the prefix of all keys that start with the given values.
 func ScheduledMessageByMember(member uint32) Prefix[ScheduledMessageKey] {
 	return Prefix[ScheduledMessageKey](Key(nil).U32(member))
 }
@@ -55,15 +55,15 @@ type ScheduledOrderKey struct {
 	Id     uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ScheduledOrderKey) Row() *ScheduledOrder { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ScheduledOrderKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.At).U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ScheduledOrderKey) TakeFrom(b Key) (k ScheduledOrderKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.At, b = b.TakeU64()
@@ -71,12 +71,12 @@ func (ScheduledOrderKey) TakeFrom(b Key) (k ScheduledOrderKey, rest Key) {
 	return k, b
 }
 
-// ScheduledOrderByMember names the rows whose keys begin so.
+// ScheduledOrderByMember returns the prefix of all keys that start with the given values.
 func ScheduledOrderByMember(member uint32) Prefix[ScheduledOrderKey] {
 	return Prefix[ScheduledOrderKey](Key(nil).U32(member))
 }
 
-// ScheduledOrderByMemberAt names the rows whose keys begin so.
+// ScheduledOrderByMemberAt returns the prefix of all keys that start with the given values.
 func ScheduledOrderByMemberAt(member uint32, at uint64) Prefix[ScheduledOrderKey] {
 	return Prefix[ScheduledOrderKey](Key(nil).U32(member).U64(at))
 }
@@ -86,15 +86,15 @@ type ScheduleQuotaKey struct {
 	Day uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ScheduleQuotaKey) Row() *ScheduleQuota { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ScheduleQuotaKey) AppendTo(b Key) Key {
 	return b.U64(k.Day)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ScheduleQuotaKey) TakeFrom(b Key) (k ScheduleQuotaKey, rest Key) {
 	k.Day, b = b.TakeU64()
 	return k, b

@@ -8,15 +8,15 @@ type TranslationQuotaKey struct {
 	Kind uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TranslationQuotaKey) Row() *TranslationQuota { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TranslationQuotaKey) AppendTo(b Key) Key {
 	return b.U32(k.Kind)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TranslationQuotaKey) TakeFrom(b Key) (k TranslationQuotaKey, rest Key) {
 	k.Kind, b = b.TakeU32()
 	return k, b

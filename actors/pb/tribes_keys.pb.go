@@ -8,15 +8,15 @@ type OwnTribeKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OwnTribeKey) Row() *OwnTribe { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OwnTribeKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OwnTribeKey) TakeFrom(b Key) (k OwnTribeKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
@@ -28,22 +28,22 @@ type TribeRecordKey struct {
 	Record uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TribeRecordKey) Row() *TribeRecord { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TribeRecordKey) AppendTo(b Key) Key {
 	return b.U32(k.Member).U64(k.Record)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TribeRecordKey) TakeFrom(b Key) (k TribeRecordKey, rest Key) {
 	k.Member, b = b.TakeU32()
 	k.Record, b = b.TakeU64()
 	return k, b
 }
 
-// TribeRecordByMember names the rows whose keys begin so.
+// TribeRecordByMember returns the prefix of all keys that start with the given values.
 func TribeRecordByMember(member uint32) Prefix[TribeRecordKey] {
 	return Prefix[TribeRecordKey](Key(nil).U32(member))
 }
@@ -53,15 +53,15 @@ type TribeRecordPlaceKey struct {
 	Record uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TribeRecordPlaceKey) Row() *TribeRecordPlace { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TribeRecordPlaceKey) AppendTo(b Key) Key {
 	return b.U64(k.Record)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TribeRecordPlaceKey) TakeFrom(b Key) (k TribeRecordPlaceKey, rest Key) {
 	k.Record, b = b.TakeU64()
 	return k, b
@@ -72,15 +72,15 @@ type TribeGroupKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TribeGroupKey) Row() *TribeGroup { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TribeGroupKey) AppendTo(b Key) Key {
 	return b.U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TribeGroupKey) TakeFrom(b Key) (k TribeGroupKey, rest Key) {
 	k.Conversation, b = b.TakeU64()
 	return k, b
@@ -91,15 +91,15 @@ type ReportCaseKey struct {
 	Id uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (ReportCaseKey) Row() *ReportCase { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k ReportCaseKey) AppendTo(b Key) Key {
 	return b.U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (ReportCaseKey) TakeFrom(b Key) (k ReportCaseKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	return k, b
@@ -112,15 +112,15 @@ type OperatorCaseKey struct {
 	Conversation uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (OperatorCaseKey) Row() *OperatorCase { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k OperatorCaseKey) AppendTo(b Key) Key {
 	return b.U32(k.Rank).U64(k.Id).U64(k.Conversation)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (OperatorCaseKey) TakeFrom(b Key) (k OperatorCaseKey, rest Key) {
 	k.Rank, b = b.TakeU32()
 	k.Id, b = b.TakeU64()
@@ -128,12 +128,12 @@ func (OperatorCaseKey) TakeFrom(b Key) (k OperatorCaseKey, rest Key) {
 	return k, b
 }
 
-// OperatorCaseByRank names the rows whose keys begin so.
+// OperatorCaseByRank returns the prefix of all keys that start with the given values.
 func OperatorCaseByRank(rank uint32) Prefix[OperatorCaseKey] {
 	return Prefix[OperatorCaseKey](Key(nil).U32(rank))
 }
 
-// OperatorCaseByRankId names the rows whose keys begin so.
+// OperatorCaseByRankId returns the prefix of all keys that start with the given values.
 func OperatorCaseByRankId(rank uint32, id uint64) Prefix[OperatorCaseKey] {
 	return Prefix[OperatorCaseKey](Key(nil).U32(rank).U64(id))
 }
@@ -143,15 +143,15 @@ type CaseCopyKey struct {
 	Id uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CaseCopyKey) Row() *CaseCopy { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CaseCopyKey) AppendTo(b Key) Key {
 	return b.U64(k.Id)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CaseCopyKey) TakeFrom(b Key) (k CaseCopyKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	return k, b
@@ -163,22 +163,22 @@ type CaseReportKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CaseReportKey) Row() *CaseReport { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CaseReportKey) AppendTo(b Key) Key {
 	return b.U64(k.Id).U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CaseReportKey) TakeFrom(b Key) (k CaseReportKey, rest Key) {
 	k.Id, b = b.TakeU64()
 	k.User, b = b.TakeU64()
 	return k, b
 }
 
-// CaseReportById names the rows whose keys begin so.
+// CaseReportById returns the prefix of all keys that start with the given values.
 func CaseReportById(id uint64) Prefix[CaseReportKey] {
 	return Prefix[CaseReportKey](Key(nil).U64(id))
 }
@@ -188,15 +188,15 @@ type SentReportKey struct {
 	Object uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (SentReportKey) Row() *SentReport { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k SentReportKey) AppendTo(b Key) Key {
 	return b.U64(k.Object)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (SentReportKey) TakeFrom(b Key) (k SentReportKey, rest Key) {
 	k.Object, b = b.TakeU64()
 	return k, b
@@ -207,15 +207,15 @@ type RemovalNoticeKey struct {
 	Notice uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (RemovalNoticeKey) Row() *RemovalNotice { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k RemovalNoticeKey) AppendTo(b Key) Key {
 	return b.U64(k.Notice)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (RemovalNoticeKey) TakeFrom(b Key) (k RemovalNoticeKey, rest Key) {
 	k.Notice, b = b.TakeU64()
 	return k, b

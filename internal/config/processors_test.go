@@ -58,9 +58,9 @@ func TestProcessors_CoverEveryExternalServerSetting(t *testing.T) {
 func TestProcessors_ReportsInvalidSettings(t *testing.T) {
 	for setting, want := range map[string]string{
 		"translator.kind=deepl":                    "translator.kind is",
-		"translator.languages=Klingon":             "translator.languages has",
+		"translator.languages=Klingon":             "translator.languages contains",
 		"transcriber.model=whisper-1":              "transcriber.url must",
-		"processors.scanner.name=Ltd":              "processors.scanner is nobody",
+		"processors.scanner.name=Ltd":              "processors.scanner does not match",
 		"processors.push_web.privacy=javascript:1": "processors.push_web.privacy must",
 	} {
 		if _, err := Load(Flags{Set: []string{"tenants.demo." + setting}}, nil); err == nil || !strings.Contains(err.Error(), want) {

@@ -38,10 +38,10 @@ const (
 	// (pixels times passes) than a 12-megapixel progressive JPEG.
 	costlyBytes  = 100 << 20
 	costlyPasses = 130_000_000
-	// An image larger than densePixels is also costly if it has more than pixelsOfByte pixels per byte of
+	// An image larger than densePixels is also costly if it has more than densePixelsPerByte pixels per byte of
 	// the file, because it is cheap to upload but expensive to decode. A screenshot has about 20 pixels
 	// per byte.
-	densePixels, pixelsOfByte = 1 << 20, 100
+	densePixels, densePixelsPerByte = 1 << 20, 100
 )
 
 var (
@@ -112,7 +112,7 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 type parsedImage struct {
 	size        image.Point // as stored, before applying orientation
 	orientation int         // Exif orientation from 1 to 8, or 0 if absent
-	colour      colourSpace
+	colour      colorSpace
 	frames      int
 	framePixels int64
 	segments    int
@@ -167,7 +167,7 @@ func (p *parsedImage) setSize(width, height int64) error {
 func (p *parsedImage) pixels() int64 { return int64(p.size.X) * int64(p.size.Y) }
 
 func (p *parsedImage) isCostly(memory, fileBytes int64) bool {
-	return memory > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses || p.pixels() > max(densePixels, pixelsOfByte*fileBytes)
+	return memory > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses || p.pixels() > max(densePixels, densePixelsPerByte*fileBytes)
 }
 
 func (p *parsedImage) countFrame(x, y, width, height int64) error {

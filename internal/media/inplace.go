@@ -56,7 +56,7 @@ func cleanWithLease(ctx context.Context, f *os.File, share int64, turn *lease) e
 	if err != nil {
 		return fmt.Errorf("read the file: %w", err)
 	}
-	turn.patient = true
+	turn.noTimeLimit = true
 	c := &container{r: &source{ctx: ctx, r: f, size: info.Size(), lease: turn}, size: info.Size()}
 	switch formatOf(c.read(0, c.size, headBytes)) {
 	case "video/mp4", "video/quicktime":

@@ -50,7 +50,7 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 		case known && length <= most:
 			body.keep(from, c.at)
 			afterPixels = afterPixels || name == "IDAT"
-			if slices.Contains(colourChunks, name) && !afterPixels && p.colour.chunks[name] == "" {
+			if slices.Contains(colorChunks, name) && !afterPixels && p.colour.chunks[name] == "" {
 				p.colour.chunks[name] = string(readUpTo(c.in, start, end, most))
 			}
 			if name == "fcTL" {

@@ -44,7 +44,7 @@ type Cleaner struct {
 	once                         sync.Once
 	cores, memory, spare, costly *semaphore.Weighted
 	waiting                      atomic.Int32
-	short                        atomic.Int32 // number of non-costly files waiting for memory
+	waitingForMemory             atomic.Int32 // number of non-costly files waiting for memory
 
 	mu     sync.Mutex
 	heldUp time.Time // when the rate limit in mayHoldUp is fully replenished
@@ -52,13 +52,13 @@ type Cleaner struct {
 
 // lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
-	cleaner *Cleaner
-	large   bool    // leaves less than costlyBytes of the budget for other files
-	patient bool    // exempt from time limits, because cleaning a video is mostly disk I/O
-	claims  []claim // the core is acquired last, so it is never held while waiting
-	since   time.Time
-	worked  time.Duration // time on a core before the current slice
-	heldUp  time.Duration // total duration of slices that exceeded longSlice while all cores were busy
+	cleaner     *Cleaner
+	large       bool    // leaves less than costlyBytes of the budget for other files
+	noTimeLimit bool    // exempt from time limits, because cleaning a video is mostly disk I/O
+	claims      []claim // the core is acquired last, so it is never held while waiting
+	since       time.Time
+	worked      time.Duration // time on a core before the current slice
+	heldUp      time.Duration // total duration of slices that exceeded longSlice while all cores were busy
 }
 
 type claim struct {
@@ -87,11 +87,11 @@ func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lea
 	for _, one := range claims[len(t.claims):] {
 		short := !costly && one.of == c.memory
 		if short {
-			c.short.Add(1)
+			c.waitingForMemory.Add(1)
 		}
 		err := c.acquire(ctx, one.of, one.n)
 		if short {
-			c.short.Add(-1)
+			c.waitingForMemory.Add(-1)
 		}
 		if err != nil {
 			t.release()
@@ -127,12 +127,12 @@ func (l *lease) yield(ctx context.Context) error {
 	if time.Since(l.since) < slice {
 		return nil
 	}
-	if l.worked += time.Since(l.since); l.worked > maxWork && !l.patient {
+	if l.worked += time.Since(l.since); l.worked > maxWork && !l.noTimeLimit {
 		return fmt.Errorf("%w: decoding took longer than %v", ErrTooManyPixels, maxWork)
 	}
 	switch costly := l.cleaner.costly; {
-	case l.patient:
-	case l.large && l.cleaner.short.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // Free the memory for waiting photos.
+	case l.noTimeLimit:
+	case l.large && l.cleaner.waitingForMemory.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // Free the memory for waiting photos.
 		return ErrBusy
 	case l.worked <= usualWork, l.claims[0].of == costly:
 	case costly.TryAcquire(1): // Do not block while holding memory.

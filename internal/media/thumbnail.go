@@ -37,7 +37,7 @@ func (p *parsedImage) thumbnails(first image.Image, in *source) (ImageInfo, []by
 	}
 	info.Blur = thumbHash(shrink(small, small.Rect, blurSide, goesOn))
 	format := p.colour.thumbnailFormat(in, medium.Opaque())
-	if info.ThumbnailType = format.mime; format.changesColours && p.pixels() <= manyPixels {
+	if info.ThumbnailType = format.mime; format.changesColors && p.pixels() <= manyPixels {
 		return info, nil, nil // The image itself is served instead.
 	}
 	var all []byte

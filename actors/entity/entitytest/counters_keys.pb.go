@@ -12,15 +12,15 @@ type CountKey struct {
 	Text string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (CountKey) Row() *Count { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k CountKey) AppendTo(b pb.Key) pb.Key {
 	return b.Str(k.Text)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (CountKey) TakeFrom(b pb.Key) (k CountKey, rest pb.Key) {
 	k.Text, b = b.TakeStr()
 	return k, b
@@ -31,15 +31,15 @@ type MarkKey struct {
 	Text string
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (MarkKey) Row() *Mark { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k MarkKey) AppendTo(b pb.Key) pb.Key {
 	return b.Str(k.Text)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (MarkKey) TakeFrom(b pb.Key) (k MarkKey, rest pb.Key) {
 	k.Text, b = b.TakeStr()
 	return k, b
@@ -50,15 +50,15 @@ type GrantKey struct {
 	User uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (GrantKey) Row() *Grant { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k GrantKey) AppendTo(b pb.Key) pb.Key {
 	return b.U64(k.User)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (GrantKey) TakeFrom(b pb.Key) (k GrantKey, rest pb.Key) {
 	k.User, b = b.TakeU64()
 	return k, b
@@ -69,15 +69,15 @@ type SignerKey struct {
 	Member uint32
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (SignerKey) Row() *Signer { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k SignerKey) AppendTo(b pb.Key) pb.Key {
 	return b.U32(k.Member)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (SignerKey) TakeFrom(b pb.Key) (k SignerKey, rest pb.Key) {
 	k.Member, b = b.TakeU32()
 	return k, b

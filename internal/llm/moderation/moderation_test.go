@@ -169,7 +169,7 @@ func TestAnswer_ReleasesNoPartOfForbiddenPhrase(t *testing.T) {
 
 func TestQuestion_FindsPhraseAcrossBatches(t *testing.T) {
 	for name, c := range remotes(t, nil) {
-		got, err := reviewer(t, c).Question(t.Context(), strings.Repeat("я", maxInquiryBytes/2-3)+"deadly poison"+filler(40_000), false)
+		got, err := reviewer(t, c).Question(t.Context(), strings.Repeat("я", maxRequestTextBytes/2-3)+"deadly poison"+filler(40_000), false)
 		if got != (Verdict{Blocked: true, Category: name}) || err != nil {
 			t.Errorf("%s: got %+v, %v, want a block", name, got, err)
 		}

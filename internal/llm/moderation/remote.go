@@ -26,10 +26,10 @@ const (
 	// Retries use exponential backoff, from firstPause up to longestPause.
 	firstPause   = 100 * time.Millisecond
 	longestPause = 5 * time.Second
-	// maxInquiryBytes limits the text per request, because moderation models truncate or reject long
+	// maxRequestTextBytes limits the text per request, because moderation models truncate or reject long
 	// input. Longer texts are split into parts that overlap by overlapBytes.
-	maxInquiryBytes = 16 << 10
-	overlapBytes    = heldChars * utf8.UTFMax
+	maxRequestTextBytes = 16 << 10
+	overlapBytes        = heldChars * utf8.UTFMax
 	// maxVerdictBytes limits the size of a webhook response.
 	maxVerdictBytes = 16 << 10
 	// strictScore is the category score at which a text is blocked for minors, even if the moderation
@@ -54,7 +54,7 @@ type remoteRequest struct {
 // verdict.
 func (r *Reviewer) ask(ctx context.Context, q remoteRequest) (sum Verdict, err error) {
 	for rest := q.Text; ; rest = rest[runeStart(rest, len(q.Text)-overlapBytes):] {
-		q.Text = rest[:runeStart(rest, maxInquiryBytes)]
+		q.Text = rest[:runeStart(rest, maxRequestTextBytes)]
 		for _, remote := range r.remotes {
 			v, err := r.askWithRetry(ctx, remote, q)
 			if sum = sum.merge(v); err != nil || sum.Blocked {

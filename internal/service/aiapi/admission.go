@@ -21,8 +21,8 @@ const (
 	// withdrawing consent cancels it even while the model sends nothing. Answers that use granted data are
 	// also checked before each chunk.
 	checkEvery = 500 * time.Millisecond
-	// roomWithin limits the wait for a free stream slot on the model.
-	roomWithin = 30 * time.Second
+	// acquireTimeout limits the wait for a free stream slot on the model.
+	acquireTimeout = 30 * time.Second
 )
 
 // help is the crisis support message for a user whose question shows signs of self-harm.
@@ -126,9 +126,9 @@ func (a *admittedRequest) review(ctx context.Context, text string) error {
 	return err
 }
 
-// acquire waits up to roomWithin for a stream slot. The slots are shared with answers in conversations.
+// acquire waits up to acquireTimeout for a stream slot. The slots are shared with answers in conversations.
 func (a *admittedRequest) acquire(ctx context.Context) (leave func(), err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errAIAssistantBusy)
+	ctx, cancel := context.WithTimeoutCause(ctx, acquireTimeout, errAIAssistantBusy)
 	defer cancel()
 	return a.Acquire(ctx)
 }

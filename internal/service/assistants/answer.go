@@ -24,9 +24,9 @@ const (
 	// After a transient provider error, the backoff is retryPause times the attempt number, or the
 	// provider's Retry-After if that is longer. It is capped at longestPause.
 	retryPause, longestPause = 500 * time.Millisecond, 10 * time.Second
-	// maxReadings limits how many times one attempt builds its prompt. The prompt is rebuilt after each
+	// maxPromptBuilds limits how many times one attempt builds its prompt. The prompt is rebuilt after each
 	// moderation check (see compose).
-	maxReadings = 4
+	maxPromptBuilds = 4
 )
 
 // errOver aborts an attempt when the conversation has already closed the answer.
@@ -43,9 +43,9 @@ type answer struct {
 	in        entity.Ref
 	question  uint64
 
-	begun    *pb.BeginAnswerResponse      // the current attempt
-	asked    *pb.AssistantHistoryResponse // the question and chat history, as last fetched
-	ofOthers bool                         // the answer may quote other users' messages
+	begun        *pb.BeginAnswerResponse      // the current attempt
+	asked        *pb.AssistantHistoryResponse // the question and chat history, as last fetched
+	quotesOthers bool                         // the answer may quote other users' messages
 
 	passed    string                // the questionText that moderation last approved
 	passedOwn map[string]bool       // whether moderation approved each of the asker's quoted messages; nil until reviewed
@@ -133,7 +133,7 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Store the receipt before sending data to the model.
 		return 0, err
 	}
-	a.ofOthers = len(a.Receipt.Grants)+len(a.Receipt.Sources) > 0 || a.Receipt.Forwarded
+	a.quotesOthers = len(a.Receipt.Grants)+len(a.Receipt.Sources) > 0 || a.Receipt.Forwarded
 	return a.stream(ctx, request)
 }
 
@@ -154,7 +154,7 @@ func isRefusal(err error) bool {
 // compose builds the prompt and moderates the asker's text in it. Moderation can take minutes, during
 // which messages can change, so compose rebuilds the prompt until it needs no further review.
 func (a *answer) compose(ctx context.Context) (_ *prompt, ending pb.Generated_Ending, err error) {
-	for range maxReadings {
+	for range maxPromptBuilds {
 		var p *prompt
 		switch p, err = a.readAll(); {
 		case err != nil:
@@ -333,7 +333,7 @@ func (a *answer) complete() {
 	}
 	var texts *pb.UseTexts
 	if a.asked != nil && !a.asked.Ephemeral {
-		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.ofOthers && a.Outcome.Ending <= pb.Generated_FAILED {
+		if texts = (&pb.UseTexts{Question: a.asked.Question}); !a.quotesOthers && a.Outcome.Ending <= pb.Generated_FAILED {
 			texts.Answer = entity.Truncate(a.text.String(), pieceBytes)
 		}
 	}

@@ -111,7 +111,7 @@ func (c *codeIndex) effectsOf(server string, shown map[string]effects) map[strin
 		refusals := texts(w.refusals, func(s effectSite) bool { return users[s] == 1 || s.service })
 		reached := texts(c.walkFrom(request, server, false).refusals, func(effectSite) bool { return true }).sorted()
 		for _, refusal := range shown[m.name].Refusals {
-			refusals.add(sentenceOf(refusal, reached))
+			refusals.add(matchErrorTemplate(refusal, reached))
 		}
 		for _, refusal := range reached {
 			if !m.gateway && strings.HasPrefix(refusal, "exhausted") { // Expose it, so that the test in package docs that forbids this code fails.

@@ -58,9 +58,9 @@ func readScript(text string, shown map[string]effects) {
 // placeholder matches a parameter in an error template, and captures its policy key, if any.
 var placeholder = regexp.MustCompile(anyValue + `|\{(\w+)\}`)
 
-// sentenceOf returns the longest error template in written that matches the formatted error shown, or ""
+// matchErrorTemplate returns the longest error template in written that matches the formatted error shown, or ""
 // if none matches.
-func sentenceOf(shown string, written []string) (best string) {
+func matchErrorTemplate(shown string, written []string) (best string) {
 	for _, refusal := range written {
 		parts := placeholder.Split(refusal, -1)
 		if len(refusal) <= len(best) || !strings.HasPrefix(shown, parts[0]) {

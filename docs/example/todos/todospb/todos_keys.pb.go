@@ -12,15 +12,15 @@ type TodoKey struct {
 	Seq uint64
 }
 
-// Row says which rows have such keys.
+// Row identifies the row type of this key. It always returns nil.
 func (TodoKey) Row() *Todo { return nil }
 
-// AppendTo appends the key to the bytes of a longer one.
+// AppendTo appends the encoded key to b.
 func (k TodoKey) AppendTo(b pb.Key) pb.Key {
 	return b.U64(k.Seq)
 }
 
-// TakeFrom splits off a leading key.
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
 func (TodoKey) TakeFrom(b pb.Key) (k TodoKey, rest pb.Key) {
 	k.Seq, b = b.TakeU64()
 	return k, b

@@ -22,37 +22,37 @@ const (
 	defaultGamma = "\x00\x00\xb1\x8f"
 )
 
-// colourChunks lists the PNG chunks, other than iCCP, that declare a color space.
-var colourChunks = []string{"cICP", "mDCV", "cLLI", "sRGB", "gAMA", "cHRM"}
+// colorChunks lists the PNG chunks, other than iCCP, that declare a color space.
+var colorChunks = []string{"cICP", "mDCV", "cLLI", "sRGB", "gAMA", "cHRM"}
 
-// colourSpace is the color space that an image declares. Thumbnails copy the declaration instead of
+// colorSpace is the color space that an image declares. Thumbnails copy the declaration instead of
 // converting their pixels, so that browsers render them in the same colors as the original.
-type colourSpace struct {
+type colorSpace struct {
 	profile splicedFile       // ICC profile; read only after the lease is acquired
-	chunks  map[string]string // the payloads of a PNG's colourChunks
+	chunks  map[string]string // the payloads of a PNG's colorChunks
 }
 
 // thumbnailFormat describes how an image's thumbnails are encoded.
 type thumbnailFormat struct {
-	mime           string
-	header         []byte // the segments or chunks that declare the color space
-	grey           bool
-	changesColours bool // the profile was dropped because of its size or its color model, such as CMYK
+	mime          string
+	header        []byte // the segments or chunks that declare the color space
+	grey          bool
+	changesColors bool // the profile was dropped because of its size or its color model, such as CMYK
 }
 
-func (s *colourSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailFormat) {
+func (s *colorSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailFormat) {
 	const modelAt = 16                                                                         // offset of the color model in an ICC header
 	profile, _ := io.ReadAll(io.LimitReader(s.profile.reader(in), maxThumbnailProfileBytes+1)) // Errors are stored in in.err.
 	f.grey = opaque && hasAt(profile, modelAt, "GRAY")
 	if len(profile) > maxThumbnailProfileBytes || !f.grey && !hasAt(profile, modelAt, "RGB ") {
-		f.changesColours, profile = len(profile) > 0, nil
+		f.changesColors, profile = len(profile) > 0, nil
 	}
 	if opaque && !s.needsPNG() {
 		f.mime, f.header = "image/jpeg", jpegProfile(profile)
 		return f
 	}
 	f.mime, f.header = "image/png", pngProfile(profile)
-	for _, name := range colourChunks {
+	for _, name := range colorChunks {
 		if payload := s.chunks[name]; payload != "" {
 			f.header = append(f.header, pngChunk(name, []byte(payload))...)
 		}
@@ -61,7 +61,7 @@ func (s *colourSpace) thumbnailFormat(in *source, opaque bool) (f thumbnailForma
 }
 
 // needsPNG reports whether the effective color space comes from a PNG chunk that JPEG cannot represent.
-func (s *colourSpace) needsPNG() bool {
+func (s *colorSpace) needsPNG() bool {
 	switch {
 	case s.chunks["cICP"] != "":
 		return true
