@@ -50,6 +50,9 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 	if err := m.db.Apply(writes); err != nil {
 		return err
 	}
+	if m.replica != nil {
+		m.replica.AfterApply(e.results.Revision)
+	}
 	if e.writes = nil; e.membership != nil {
 		m.membership.Store(e.membership)
 	}

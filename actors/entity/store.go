@@ -75,8 +75,8 @@ func TenantRow(name string, t Tenant, lives uint64) Write {
 	return Write{Key: pb.TenantNumberKey{Tenant: name}.AppendTo(nodeKey(tenantTable.num)), Val: val}
 }
 
-// ReadTenants returns the numbers of all tenants in the store, by name.
-func ReadTenants(rows Reader) (map[string]Tenant, error) {
+// ReadConfiguredTenants returns the numbers of all tenants that were ever configured, by name.
+func ReadConfiguredTenants(rows Reader) (map[string]Tenant, error) {
 	known := map[string]Tenant{}
 	return known, readTenants(rows, func(name string, row *pb.TenantNumber) { known[name] = Tenant(row.Number) })
 }
@@ -133,7 +133,7 @@ var ErrNodeLost = errors.New("the store has lost the names of its tenants or the
 func CheckNode(rows Reader) error {
 	revision, _, revisionErr := ReadRevision(rows)
 	known, err := ReadTenants(rows)
-	named := slices.Collect(maps.Values(known))
+	named := slices.Sorted(maps.Values(known))
 	err = errors.Join(revisionErr, err)
 	for shard := range uint16(Shards) {
 		prefix := binary.BigEndian.AppendUint16(nil, shard)
@@ -143,7 +143,7 @@ func CheckNode(rows Reader) error {
 				t, more = RefOfKey(key).Tenant, true
 				return false
 			})
-			if more && (revision == 0 || !slices.Contains(named, t)) {
+			if _, found := slices.BinarySearch(named, t); more && (revision == 0 || !found) {
 				return ErrNodeLost
 			}
 		}

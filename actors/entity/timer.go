@@ -204,6 +204,11 @@ func dueOf(k Key) DueTimer {
 // It returns the adjusted deadline. A restore restarts the period, because the backup may predate a
 // cancellation. If the clock was wrong at the start, the period lasts at most twice wait.
 func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved time.Time, over bool) {
+	return tx.WaitUntilWithKey(nil, end, wait, req)
+}
+
+// WaitUntilWithKey is like WaitUntil for one of several grace periods. key identifies its timer.
+func (tx *Tx) WaitUntilWithKey(key Key, end time.Time, wait time.Duration, req Message) (moved time.Time, over bool) {
 	if again := tx.RestoredAt().Add(wait); end.Before(again) {
 		end = again
 	}
@@ -211,7 +216,7 @@ func (tx *Tx) WaitUntil(end time.Time, wait time.Duration, req Message) (moved t
 		end = latest
 	}
 	if over = !tx.now.Before(end); !over {
-		tx.TellAt(nil, tx.now.Add(min(end.Sub(tx.now), max(wait, time.Hour))), req) // The one-hour floor prevents spinning if wait is zero.
+		tx.TellAt(key, tx.now.Add(min(end.Sub(tx.now), max(wait, time.Hour))), req) // The one-hour floor prevents spinning if wait is zero.
 	}
 	return end, over
 }

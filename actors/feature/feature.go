@@ -47,6 +47,7 @@ import (
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
+	"kith/actors/feature/tenants"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
 	"kith/actors/feature/translations"
@@ -61,6 +62,7 @@ var All = []entity.Feature{
 	devices.Feature,
 	signin.Feature,
 	backend.Feature,
+	tenants.Feature,
 	ages.Feature,
 	consents.Feature,
 	terms.Feature,

@@ -129,7 +129,11 @@ func (c *Core) Sync(g *Group) error {
 	case journaled:
 		c.journaled.Store(revision)
 	}
-	return c.Storage.Commit(g.writes)
+	err := c.Storage.Commit(g.writes)
+	if err == nil {
+		c.AfterApply(revision)
+	}
+	return err
 }
 
 // commit durably stores writes outside of any group.

@@ -102,6 +102,13 @@ func (r *Replica) BeforeApply(b *CommitResults) {
 	}
 }
 
+// AfterApply must be called once a commit's rows are readable, before the next commit is applied.
+func (r *Replica) AfterApply(revision uint64) {
+	if r.OnTenantsChanged != nil && revision != 0 && r.lastWrites.last(entity.TenantRegistry) == revision {
+		r.OnTenantsChanged()
+	}
+}
+
 // Publish delivers a commit's replies and events once its rows are readable. Call Publish and Signal from
 // one goroutine, in log order.
 func (r *Replica) Publish(b *CommitResults) {

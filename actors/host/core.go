@@ -105,6 +105,9 @@ type Config struct {
 	// Rooms provides room presence. If nil, all rooms are empty.
 	Rooms entity.RoomPresence
 
+	// OnTenantsChanged, if set, is called when this node has applied a commit that may have changed
+	// entity.TenantRegistry. The commit's replies and all later commits wait for it.
+	OnTenantsChanged func()
 	// Tenants are the policies of the configured tenants, by name.
 	Tenants map[string]*policy.Policy
 

@@ -114,9 +114,14 @@ func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[str
 	}
 	numbers, last := map[string]entity.Tenant{}, entity.Tenant(0)
 	for _, t := range known {
-		last = max(last, t)
+		if !t.IsStored() {
+			last = max(last, t)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(lives)) {
+		if known[name].IsStored() {
+			return nil, nil, entity.TenantConflict(name)
+		}
 		if numbers[name] = known[name]; numbers[name] == 0 {
 			last++
 			numbers[name], writes = last, append(writes, entity.TenantRow(name, last, lives[name]))

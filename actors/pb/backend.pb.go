@@ -592,6 +592,7 @@ func (x *ActAsUserResponse) GetRequired() *ErrorInfo {
 type CreateKeyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           *ServerKey             `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"` // For a client secret: the grace period in which earlier client secrets still work.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -631,6 +632,13 @@ func (x *CreateKeyRequest) GetKey() *ServerKey {
 		return x.Key
 	}
 	return nil
+}
+
+func (x *CreateKeyRequest) GetSeconds() uint32 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
 }
 
 type CreateKeyResponse struct {
@@ -851,9 +859,10 @@ type ServerKey struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Hash          []byte                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"` // The SHA-256 hash of the key. The key itself is never stored.
 	Scopes        []Op_Scope             `protobuf:"varint,3,rep,packed,name=scopes,proto3,enum=kith.v1.Op_Scope" json:"scopes,omitempty"`
-	Networks      []string               `protobuf:"bytes,4,rep,name=networks,proto3" json:"networks,omitempty"`                     // The networks from which the key may be used. Empty means any.
-	CreatedAt     int64                  `protobuf:"varint,5,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"` // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`                          // When the key expires, in Unix milliseconds. Zero means never.
+	Networks      []string               `protobuf:"bytes,4,rep,name=networks,proto3" json:"networks,omitempty"`                              // The networks from which the key may be used. Empty means any.
+	CreatedAt     int64                  `protobuf:"varint,5,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`          // Unix milliseconds.
+	Until         int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"`                                   // When the key expires, in Unix milliseconds. Zero means never.
+	ClientSecret  bool                   `protobuf:"varint,7,opt,name=client_secret,json=clientSecret,proto3" json:"client_secret,omitempty"` // The key is a stored tenant's client secret. A new one replaces it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -930,6 +939,13 @@ func (x *ServerKey) GetUntil() int64 {
 	return 0
 }
 
+func (x *ServerKey) GetClientSecret() bool {
+	if x != nil {
+		return x.ClientSecret
+	}
+	return false
+}
+
 var File_actors_feature_backend_backend_proto protoreflect.FileDescriptor
 
 const file_actors_feature_backend_backend_proto_rawDesc = "" +
@@ -967,9 +983,10 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x10ActAsUserRequest\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\"I\n" +
 	"\x11ActAsUserResponse\x12.\n" +
-	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x01\x10\x02\"8\n" +
+	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x01\x10\x02\"R\n" +
 	"\x10CreateKeyRequest\x12$\n" +
-	"\x03key\x18\x01 \x01(\v2\x12.kith.v1.ServerKeyR\x03key\"\x13\n" +
+	"\x03key\x18\x01 \x01(\v2\x12.kith.v1.ServerKeyR\x03key\x12\x18\n" +
+	"\aseconds\x18\x02 \x01(\rR\aseconds\"\x13\n" +
 	"\x11CreateKeyResponse\"@\n" +
 	"\x10RevokeKeyRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
@@ -978,7 +995,7 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x0fListKeysRequest\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\":\n" +
 	"\x10ListKeysResponse\x12&\n" +
-	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"\xed\x01\n" +
+	"\x04keys\x18\x01 \x03(\v2\x12.kith.v1.ServerKeyR\x04keys\"\x92\x02\n" +
 	"\tServerKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12)\n" +
@@ -986,7 +1003,8 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\bnetworks\x18\x04 \x03(\tR\bnetworks\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x05 \x01(\x03R\tcreatedAt\x12\x14\n" +
-	"\x05until\x18\x06 \x01(\x03R\x05until:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
+	"\x05until\x18\x06 \x01(\x03R\x05until\x12#\n" +
+	"\rclient_secret\x18\a \x01(\bR\fclientSecret:<\x9a\xb5\x188\b\x98\x02\x1a#to authenticate the app’s backend0\x03@\x01J\x01\x06X\x01r\x05until2\x93\x04\n" +
 	"\x05Users\x12X\n" +
 	"\x06Create\x12\x1a.kith.v1.CreateUserRequest\x1a\x1b.kith.v1.CreateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x12R\n" +
 	"\x03Get\x12\x17.kith.v1.GetUserRequest\x1a\x18.kith.v1.GetUserResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x03\x90\x02\x01\x12]\n" +

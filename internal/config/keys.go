@@ -77,6 +77,16 @@ func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	return key, err
 }
 
+// MasterKey returns the secret from which the keys of stored tenants are derived, creating it on first use.
+// It is managed like a tenant's key, under a name that no tenant can have.
+func (c Config) MasterKey() ([]byte, error) {
+	key, err := c.OwnKey("_master")
+	if err != nil {
+		return nil, err
+	}
+	return key.Seed(), nil
+}
+
 // HasHadOwnKey reports whether the tenant has ever used a server-generated key.
 func (c Config) HasHadOwnKey(tenant string) bool {
 	_, err := os.Lstat(filepath.Join(c.DataDir, datadir.Fingerprints, tenant))

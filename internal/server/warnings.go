@@ -27,7 +27,7 @@ func (n *Node) recordTenants() {
 // readTenants returns the sorted names of the tenants that are configured or have data.
 func (n *Node) readTenants() (names []string, err error) {
 	view := n.DB.Snapshot()
-	numbers, err := entity.ReadTenants(view)
+	numbers, err := entity.ReadConfiguredTenants(view)
 	for _, name := range slices.Sorted(maps.Keys(numbers)) {
 		_, inUse := n.Config.Tenants[name]
 		for shard := uint16(0); shard < entity.Shards && !inUse && err == nil; shard++ {

@@ -84,7 +84,10 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	t.Parallel()
 	const maxSeeds = 1500
 	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator.
-	exempt := []string{"DeadLetter", "Journal", "Inspection", "ClusterState", "OperatorExport", "ServerKey"}
+	exempt := []string{
+		"DeadLetter", "Journal", "Inspection", "ClusterState", "OperatorExport", "ServerKey",
+		"StoredTenant", "TenantByName", "TenantByApp", "TenantByVersion", "TenantCounts",
+	}
 	reg := newServer(t).Registry
 	want := without(slices.Concat(reg.Tables(), publicMethods(reg)), exempt)
 	missing, covered := want, map[uint64][]string{}

@@ -41,6 +41,11 @@ func allKeys(v entity.Viewer) (all []*pb.ServerKey) {
 }
 
 func createKey(tx *entity.Tx, req *pb.CreateKeyRequest) (*pb.CreateKeyResponse, error) {
+	for _, old := range allKeys(tx) {
+		if old.ClientSecret && req.Key.ClientSecret {
+			revoke(tx, old, req.Seconds)
+		}
+	}
 	key, all := req.Key.CloneVT(), allKeys(tx)
 	switch {
 	case !entity.ValidDevice(key.Name) || len(key.Name) > maxKeyNameBytes:
@@ -70,18 +75,23 @@ func put(tx *entity.Tx, key *pb.ServerKey) {
 
 func revokeKey(tx *entity.Tx, req *pb.RevokeKeyRequest) (*pb.RevokeKeyResponse, error) {
 	for _, key := range allKeys(tx) {
-		switch until := tx.Now().Add(time.Duration(req.Seconds) * time.Second).UnixMilli(); {
-		case key.Name != req.Name:
-			continue
-		case req.Seconds == 0: // Delete the row, so that a clock change cannot revive the key.
-			keys.Delete(tx, keyOf(key.Hash))
-		default:
-			key.Until = min(until, cmp.Or(key.Until, until))
-			put(tx, key)
+		if key.Name == req.Name {
+			revoke(tx, key, req.Seconds)
+			return &pb.RevokeKeyResponse{}, nil
 		}
-		return &pb.RevokeKeyResponse{}, nil
 	}
 	return nil, errServerKeyNotFound.With(req.Name)
+}
+
+// revoke invalidates a key after a grace period. It never extends the key's lifetime.
+func revoke(tx *entity.Tx, key *pb.ServerKey, seconds uint32) {
+	if seconds == 0 { // Delete the row, so that a clock change cannot revive the key.
+		keys.Delete(tx, keyOf(key.Hash))
+		return
+	}
+	until := tx.Now().Add(time.Duration(seconds) * time.Second).UnixMilli()
+	key.Until = min(until, cmp.Or(key.Until, until))
+	put(tx, key)
 }
 
 func listKeys(v *entity.View, req *pb.ListKeysRequest) (*pb.ListKeysResponse, error) {
