@@ -67,12 +67,15 @@ var imports = map[string]string{
 	"gateway/certs":          "storage/keyfile",
 	"gateway/client":         "actors/entity actors/pb gateway/wire",
 	"gateway/client/phone":   "geo",
-	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit actors/conversation",
+	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit",
 	"gateway/ratelimit":      "actors/entity actors/policy",
 	"gateway/session":        "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit",
 	"gateway/socket":         "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
 	"gateway/socket/tlsloop": "",
 	"gateway/wire":           "actors/entity actors/pb",
+
+	// Only for tests: no package may import it.
+	"gateway/httpapi/httpapitest": "actors/entity actors/feature actors/pb actors/policy gateway/auth gateway/httpapi gateway/ratelimit",
 
 	"internal/cli":                 anything,
 	"internal/config":              anything,
@@ -91,9 +94,11 @@ var imports = map[string]string{
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
+	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
 	"internal/service/console":     "actors/entity actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
-	"internal/service/files":       "actors/entity actors/pb storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
-	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo internal/legal",
+	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
+	"internal/service/files":       "actors/entity actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
+	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",
 	"internal/service/push":        "actors/entity actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
 	"internal/service/signin":      "actors/entity actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
 	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
@@ -115,10 +120,9 @@ var levels = map[string]int{"geo": 1, "storage": 1, "actors": 2, "gateway": 3, "
 
 // upwardImports lists the exceptions to that rule, by layer. Do not add to it.
 var upwardImports = map[string]string{
-	"actors/sim":      "internal/export",
-	"gateway/httpapi": "internal/service/files internal/service/publicpages internal/legal/processors",
-	"storage":         "actors/entity",
-	"loadtest":        "internal/config internal/llm/fake",
+	"actors/sim": "internal/export",
+	"storage":    "actors/entity",
+	"loadtest":   "internal/config internal/llm/fake",
 }
 
 // pure lists the layers whose results depend only on rows and calls.

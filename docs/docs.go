@@ -37,15 +37,15 @@ type Server struct {
 	Development bool             // lets the "Try it" form run commands without confirmation
 }
 
-// Files returns a lookup function for httpapi.Docs. The function maps a URL path to a file name and a
+// Paths lists the URL patterns of the site, in the syntax of httpapi.Route.
+var Paths = []string{home, home + "/{file...}", openAPIPath, llmsPath}
+
+// Files returns a lookup function for the site. The function maps a URL path to a file name and a
 // function that renders the file, or returns a nil body if the path is unknown. The site is built on the
 // first request.
 func Files(s Server) func(path string) (name string, body func() []byte) {
 	files := sync.OnceValue(func() map[string]func() []byte { return newSite(s).files() })
 	return func(at string) (string, func() []byte) {
-		if !strings.HasPrefix(at, home) && at != openAPIPath && at != llmsPath {
-			return "", nil
-		}
 		if at == home || at == home+"/" {
 			at = home + "/index"
 		}

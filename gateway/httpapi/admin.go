@@ -7,21 +7,20 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
-	"kith/internal/service/files"
 )
 
 // Admin implements the operator's administrative actions.
 type Admin interface {
 	// Backup creates a backup and returns its path or "s3:NAME". The name defaults to a timestamp.
 	Backup(name string) (dir string, files BackupFiles, err error)
-	// CheckFiles checks the stored file objects against the rows that reference them.
-	CheckFiles(FilesCheckRequest) (files.CheckResult, error)
+	// CheckFiles checks the stored file objects against the rows that reference them. It returns a
+	// files.CheckResult.
+	CheckFiles(FilesCheckRequest) (any, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
 	DeadLetters(limit int) ([]entity.DeadLetter, int, error)
@@ -320,11 +319,11 @@ func (i *InternalServer) actions() map[string]action {
 // form cannot send.
 func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
 	if ctx.IsPost() && !strings.HasPrefix(string(ctx.Request.Header.ContentType()), "application/json") {
-		newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With("application/json")).write(ctx)
+		NewProblem(fasthttp.StatusUnsupportedMediaType, ErrUnsupportedMediaType.With("application/json")).write(ctx)
 		return
 	}
 	if verb := string(ctx.Method()); verb != a.verb {
-		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(a.verb))
+		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(a.verb))
 		p.allow = a.verb
 		p.write(ctx)
 		return
@@ -335,17 +334,17 @@ func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator
 	answer, err := a.run(ctx.PostBody())
 	if write, ok := answer.(func(io.Writer) error); ok && err == nil {
 		ctx.Response.ImmediateHeaderFlush = true // Otherwise an early failure would look like an unreachable server.
-		stream(ctx, write, new(atomic.Int64), func(what string, p any) {
-			i.deps.Log.Error("stream panicked", "stream", what, "panic", fmt.Sprintf("%T", p))
+		Attachment{Name: "kith.zip", ContentType: "application/zip", Write: write}.send(ctx, func(p any) {
+			i.deps.Log.Error("stream panicked", "stream", "export", "panic", fmt.Sprintf("%T", p))
 		})
 		return
 	}
 	var refused *entity.Error
 	switch {
 	case errors.As(err, &refused):
-		problemFromError(refused).write(ctx)
+		ProblemOf(refused).write(ctx)
 	case err != nil: // Internal errors are safe to show to the operator.
-		problemFromError(errAdminOperationFailed.With(err)).write(ctx)
+		ProblemOf(errAdminOperationFailed.With(err)).write(ctx)
 	default:
 		sendJSON(ctx, page(answer))
 	}

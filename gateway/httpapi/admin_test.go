@@ -11,7 +11,6 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/internal/service/files"
 )
 
 // fakeAdmin is an Admin that records its calls.
@@ -27,8 +26,8 @@ func (a *fakeAdmin) Backup(name string) (string, BackupFiles, error) {
 	return "/backups/" + name, BackupFiles{}, nil
 }
 
-func (*fakeAdmin) CheckFiles(FilesCheckRequest) (files.CheckResult, error) {
-	return files.CheckResult{}, nil
+func (*fakeAdmin) CheckFiles(FilesCheckRequest) (any, error) {
+	return struct{}{}, nil
 }
 
 func (a *fakeAdmin) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"strings"
+	"sync"
 	"time"
 
 	"kith/actors/entity"
@@ -24,11 +25,11 @@ const (
 const scheme = "Bearer "
 
 // withAuth checks the token and sets the caller.
-func (s *Server) withAuth(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
-		field := x.header("Authorization")
+func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		field := x.Header("Authorization")
 		if len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
-			p := problemFromError(auth.ErrTokenRequired)
+			p := ProblemOf(auth.ErrTokenRequired)
 			p.challenge = challengeNone
 			return p
 		}
@@ -36,14 +37,14 @@ func (s *Server) withAuth(next handlerFunc) handlerFunc {
 		if tenant, hash, ok := auth.ParseServerKey(token); ok {
 			return s.authenticateKey(x, tenant, hash, next)
 		}
-		if x.ctx.Request.Header.Peek(userHeader) != nil {
-			return problemFromError(errImpersonationDenied)
+		if x.Ctx.Request.Header.Peek(UserHeader) != nil {
+			return ProblemOf(errImpersonationDenied)
 		}
 		caller, lease, err := s.tokens.Verify(token)
 		if err != nil {
-			return problemFromError(err)
+			return ProblemOf(err)
 		}
-		x.caller, x.lease = caller, lease
+		x.Caller, x.lease = caller, lease
 		return next(x)
 	}
 }
@@ -60,8 +61,8 @@ type device struct {
 	dated bool
 }
 
-func (x *exchange) device() device {
-	return device{ratelimit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
+func (x *Exchange) device() device {
+	return device{ratelimit.UserOf(x.Caller), x.Caller.Device, x.lease.Issued != 0}
 }
 
 // registrationTTL is how long a registration is cached. Entries must expire because a tenant's
@@ -87,13 +88,13 @@ const connectName = "Devices.Connect"
 
 // withRegistration registers a token's user and device on first use, as WebSocket sessions do when they
 // connect. If registration fails, the request fails.
-func (s *Server) withRegistration(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
-		signOuts := s.signOuts(x.caller)
+func (s *Server) withRegistration(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		signOuts := s.signOuts(x.Caller)
 		if p := s.register(x); p != nil {
 			return p
 		}
-		if p := next(x); p != nil || !x.route.method.ReadOnly() || s.signOuts(x.caller) == signOuts {
+		if p := next(x); p != nil || !x.route.method.ReadOnly() || s.signOuts(x.Caller) == signOuts {
 			return p
 		}
 		// The device may have been signed out during the query, so check again before returning the
@@ -104,24 +105,24 @@ func (s *Server) withRegistration(next handlerFunc) handlerFunc {
 
 // register calls Devices.Connect unless the device's registration is cached. A user with an unmet
 // requirement may call only the methods marked Always.
-func (s *Server) register(x *exchange) *problem {
-	if x.caller.Key() != "" {
+func (s *Server) register(x *Exchange) *Problem {
+	if x.Caller.Key() != "" {
 		return s.recordImpersonation(x)
 	}
-	key, signOuts := x.device(), s.signOuts(x.caller)
+	key, signOuts := x.device(), s.signOuts(x.Caller)
 	known := s.registrations.Get(key)
 	if s.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
 		return nil
 	}
 	req := &pb.ConnectDeviceRequest{}
 	x.lease.Describe(req)
-	reply, p := s.await(&entity.Call{Method: s.connect, To: x.caller.Ref(), Caller: x.caller, Req: req}, 0)
+	reply, p := s.await(&entity.Call{Method: s.connect, To: x.Caller.Ref(), Caller: x.Caller, Req: req}, 0)
 	s.cacheRegistration(x, p)
 	switch {
 	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token, which HTTP signals with 401.
-		return problemFromError(errTokenOutdated.With(p.Detail))
+		return ProblemOf(errTokenOutdated.With(p.Detail))
 	case p != nil && p.Code == entity.Unknown.String(): // The actual request has not started, so it is safe to retry.
-		return problemFromError(errDeviceCheckTimeout)
+		return ProblemOf(errDeviceCheckTimeout)
 	case p != nil:
 		return p
 	}
@@ -129,7 +130,7 @@ func (s *Server) register(x *exchange) *problem {
 		if x.route.method.Always {
 			return nil
 		}
-		return problemFromError(restricted)
+		return ProblemOf(restricted)
 	}
 	until := s.now().Add(registrationTTL).Unix()
 	s.registrations.Update(key, func(r registration) registration {
@@ -139,7 +140,7 @@ func (s *Server) register(x *exchange) *problem {
 }
 
 // cacheRegistration records whether the user's entity rejected the token.
-func (s *Server) cacheRegistration(x *exchange, p *problem) {
+func (s *Server) cacheRegistration(x *Exchange, p *Problem) {
 	s.registrations.Update(x.device(), func(r registration) registration {
 		switch {
 		case p == nil:
@@ -149,4 +150,30 @@ func (s *Server) cacheRegistration(x *exchange, p *problem) {
 		}
 		return r
 	})
+}
+
+// AccessCheck returns a check for long responses, which fails with access_revoked once the caller's device
+// is signed out or their key is revoked. The check is safe for concurrent use until the response ends, and
+// its first error is permanent. It never fails on a route without Rules.
+func (x *Exchange) AccessCheck() func() error {
+	s := x.server
+	var mu sync.Mutex // guards ended and signOuts
+	var ended error
+	signOuts := s.signOuts(x.Caller)
+	return func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		var p *Problem
+		switch now := s.signOuts(x.Caller); {
+		case ended != nil, x.route.method == nil:
+		case x.allowed != nil:
+			p = x.allowed()
+		case now != signOuts && x.Caller.Device != "":
+			signOuts, p = now, s.register(x)
+		}
+		if p != nil {
+			ended = errAccessRevoked.With(p.Detail)
+		}
+		return ended
+	}
 }

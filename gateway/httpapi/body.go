@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
-
-	"kith/gateway/wire"
 )
 
 // bodies is a pool of request body buffers. A buffer grows as data arrives, regardless of the declared
@@ -31,40 +29,35 @@ const slowBody = 100 * time.Millisecond
 // withBody reads the request body. It runs after authentication, so that only the headers of a rejected
 // request are buffered. The connection remains evictable until the body has arrived, because no per-user
 // limit applies to it yet.
-func (s *Server) withBody(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
+func (s *Server) withBody(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
 		b := bodies.Get().(*buffer)
 		defer func() {
 			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // Pooling larger buffers would hold memory outside the backlog limit.
 				bodies.Put(b)
 			}
 		}()
-		c, most := x.ctx.Conn().(*conn), wire.MaxMessageBytes
-		if x.route.method.Open {
-			most = maxOpenBytes
-		} else if x.route.ai {
-			most = maxAIRequestBytes
-		}
+		c, most := x.Ctx.Conn().(*conn), x.route.MaxBodyBytes
 		if err := c.SetReadDeadline(time.Now().Add(s.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just evicted.
 		}
-		if p := receive(b, &x.ctx.Request, most, c.setBacklog); p != nil {
+		if p := receive(b, &x.Ctx.Request, most, c.setBacklog); p != nil {
 			return p
 		}
-		c.markBusy()
+		c.MarkBusy()
 		if x.allowed != nil && time.Since(x.began) > slowBody {
 			if p := x.allowed(); p != nil {
 				return p
 			}
 		}
-		x.body, x.began = *b, time.Now()
+		x.Body, x.began = *b, time.Now()
 		return next(x)
 	}
 }
 
 // receive reads up to most bytes of r's body into b. On error, part of the body may be unread, so the
 // connection cannot be reused.
-func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *problem {
+func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *Problem {
 	announced := r.Header.ContentLength() // Negative if the body is chunked or absent.
 	if announced > most {
 		return largeBody(most)
@@ -108,18 +101,18 @@ func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 	return nil
 }
 
-func largeBody(most int) *problem {
-	p := problemFromError(errBodyTooLarge.With(most))
+func largeBody(most int) *Problem {
+	p := ProblemOf(errBodyTooLarge.With(most))
 	p.Limit = most
 	return p
 }
 
-func invalidBody() *problem {
-	p := problemFromError(errMalformedBody)
+func invalidBody() *Problem {
+	p := ProblemOf(errMalformedBody)
 	p.hangUp = true
 	return p
 }
 
-func requestTimeout() *problem {
-	return newProblem(fasthttp.StatusRequestTimeout, errRequestTimeout)
+func requestTimeout() *Problem {
+	return NewProblem(fasthttp.StatusRequestTimeout, errRequestTimeout)
 }

@@ -183,7 +183,7 @@ func TestCall_HidesInternalMethods(t *testing.T) {
 	fx := start(t, nil)
 	_, none := do(t, fx.request(t, "Devices.Disconnect", "{}"))
 	_, internal := do(t, fx.request(t, "Devices.Connect", "{}"))
-	var a, b problem
+	var a, b Problem
 	if err := json.Unmarshal(none, &a); err != nil {
 		t.Fatal(err)
 	}

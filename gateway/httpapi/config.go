@@ -28,9 +28,6 @@ type Config struct {
 	// CallTimeout is the time allowed for a call to complete. A call normally waits for only a few fsyncs,
 	// so a timeout suggests a disk problem. Default: 10 seconds.
 	CallTimeout time.Duration `toml:"call_timeout"`
-	// UploadStallTimeout is how long an upload may make no progress. Zero means 30 seconds. Only tests set
-	// it.
-	UploadStallTimeout time.Duration `toml:"-"`
 
 	// MaxConns limits the number of open connections. Each uses a file descriptor and up to 48 KiB, and
 	// large bodies share another 64 MiB. Default: 2,048.

@@ -86,8 +86,8 @@ func (i *InternalServer) addConsole() error {
 		i.acts[adminPath+name] = action{verb: fasthttp.MethodPost, by: q, console: true}
 	}
 	i.acts[adminPath+"console"] = action{verb: fasthttp.MethodPost, by: JSONHandler(i.sessions.issue)}
-	return walkPage(c.Files, func(name string, file func(*exchange) *problem) {
-		serve := func(ctx *fasthttp.RequestCtx) { file(&exchange{ctx: ctx}) }
+	return walkPage(c.Files, func(name string, file func(*Exchange) *Problem) {
+		serve := func(ctx *fasthttp.RequestCtx) { file(&Exchange{Ctx: ctx}) }
 		i.pages[ConsolePath+name], i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve, serve
 	})
 }
@@ -135,7 +135,7 @@ func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 		setConsoleCookie(ctx, "", -time.Second)
 		sendJSON(ctx, page(struct{}{}))
 	default:
-		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("POST and DELETE"))
+		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("POST and DELETE"))
 		p.allow = "POST, DELETE"
 		p.write(ctx)
 	}
@@ -143,17 +143,17 @@ func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 
 // redeem exchanges a link for a session. A link that is reused or sent from another machine is assumed to
 // have leaked, and is revoked along with its session. The caller holds mu.
-func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
+func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *Problem {
 	p := ps.find(func(p *consoleSession) bool { return same(p.key, ctx.Request.Header.Peek(consoleHeader)) })
 	switch {
 	case p == nil:
-		return problemFromError(errConsoleLinkExpired)
+		return ProblemOf(errConsoleLinkExpired)
 	case !isLocal(ctx):
 		p.until = time.Time{}
-		return problemFromError(errConsoleLinkNotLocal)
+		return ProblemOf(errConsoleLinkNotLocal)
 	case p.cookie != "":
 		p.until = time.Time{}
-		return problemFromError(errConsoleLinkReused)
+		return ProblemOf(errConsoleLinkReused)
 	}
 	p.cookie, p.pageSecret, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
 	setConsoleCookie(ctx, p.cookie, sessionTTL)
@@ -162,13 +162,13 @@ func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
 }
 
 // operator authenticates a console request and returns the operator's name.
-func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *problem) {
+func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *Problem) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if p := ps.session(ctx); p != nil && isLocal(ctx) {
 		return p.operator, nil
 	}
-	return "", problemFromError(errConsoleSessionRequired.With(sessionTTL.Hours()))
+	return "", ProblemOf(errConsoleSessionRequired.With(sessionTTL.Hours()))
 }
 
 func (ps *consoleSessions) session(ctx *fasthttp.RequestCtx) *consoleSession {

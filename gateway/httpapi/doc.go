@@ -5,8 +5,8 @@
 // A request passes through this middleware. The last function submits an entity.Call and waits for
 // its result:
 //
-//	withMetrics ▶ withProblems ▶ withRecovery ▶ withHeaders ▶ withFramingCheck ▶ withUpgrade ▶
-//	withClientLimit ▶ withCORS ▶ dispatch ▶ withAuth ▶ withBody ▶ withRateLimit ▶
+//	withMetrics ▶ withProblems ▶ WithRecovery ▶ withHeaders ▶ withFramingCheck ▶ withUpgrade ▶
+//	withRoute ▶ withClientLimit ▶ withCORS ▶ dispatch ▶ withAuth ▶ withBody ▶ withRateLimit ▶
 //	withRegistration ▶ serveCall
 //
 // Errors are sent as application/problem+json (RFC 9457), with the code and status of the
@@ -18,13 +18,11 @@
 // is read only after authentication. The listener limits connections per address, including IPv6,
 // and survives running out of file descriptors.
 //
-// [Server] also serves:
+// Services add their own endpoints with [Server.Mount]. A [Route] chooses which of the steps after
+// dispatch it shares, and can bring its own authentication and error format.
 //
-//   - resumable uploads by tus (uploads.go), range downloads (downloads.go), and links for clients
-//     that cannot send a token (links.go);
-//   - the OpenAI-compatible API, with streaming (ai.go);
-//   - the web client, whose content security policy allows connections only to this server
-//     (static.go).
+// [Server] also serves the web client, whose content security policy allows connections only to this
+// server (static.go).
 //
 // [InternalServer] serves health checks over TCP, and operator endpoints such as profiles and
 // backups on a Unix socket. The console is the only web page that may call them (console.go).

@@ -11,14 +11,10 @@ var (
 		"the request body must be JSON such as {example}")
 	errAccessRevoked = entity.DefineError(entity.Unauthorized, "access_revoked",
 		"access was revoked during the request: {detail}")
-	errPublicPageNotFound = entity.DefineError(entity.NotFound, "public_page_not_found",
-		"the page or image was not found")
-	errUnsupportedMediaType = entity.DefineError(entity.Unsupported, "unsupported_media_type",
+	ErrUnsupportedMediaType = entity.DefineError(entity.Unsupported, "unsupported_media_type",
 		"the Content-Type must be {supported}")
 	errHTTPMethodNotAllowed = entity.DefineError(entity.Unsupported, "http_method_not_allowed",
 		"this path supports only {allowed}")
-	errTooManyAIRequests = entity.DefineError(entity.Overloaded, "too_many_ai_requests",
-		"the server is generating too many answers; try again in a moment")
 	errImpersonationDenied = entity.DefineError(entity.Denied, "impersonation_denied",
 		"only a server key can act as another user; remove the Kith-User header")
 	errTokenOutdated = entity.DefineError(entity.Unauthorized, "token_outdated",
@@ -47,16 +43,8 @@ var (
 		"something went wrong on the server, but the request may have taken effect; retry with the same request_id")
 	errAmbiguousHTTPFraming = entity.DefineError(entity.Invalid, "ambiguous_http_framing",
 		"the HTTP request is ambiguous: {detail}")
-	errPathNotFound = entity.DefineError(entity.Unsupported, "path_not_found",
+	ErrPathNotFound = entity.DefineError(entity.Unsupported, "path_not_found",
 		"this path does not exist; list the methods with GET /v1/")
-	errExportDownloadInProgress = entity.DefineError(entity.Conflict, "export_download_in_progress",
-		"your data export is already being downloaded; wait for that download to finish")
-	errTooManyExportDownloads = entity.DefineError(entity.Overloaded, "too_many_export_downloads",
-		"too many data exports are being downloaded; try again in a few minutes")
-	errExportDownloadDenied = entity.DefineError(entity.Denied, "export_download_denied",
-		"server keys cannot download data exports; use the user's token, or kith export")
-	errLocalOnly = entity.DefineError(entity.Denied, "local_only",
-		"this page is available only on the server's machine")
 	errConsoleNotOnSocket = entity.DefineError(entity.Denied, "console_not_on_socket",
 		"the console is served at listen.internal; get its link with kith console")
 	errOperatorSocketMismatch = entity.DefineError(entity.Denied, "operator_socket_mismatch",
@@ -67,8 +55,6 @@ var (
 		"this server key does not exist, has expired or was revoked")
 	errServerKeyAddressDenied = entity.DefineError(entity.Denied, "server_key_address_denied",
 		"this server key cannot be used from your IP address")
-	errFileLinkExpired = entity.DefineError(entity.Unauthorized, "file_link_expired",
-		"this link has expired; get a new one with Files.Link")
 	errUnsupportedContentEncoding = entity.DefineError(entity.Unsupported, "unsupported_content_encoding",
 		"the request body must not be compressed")
 	errUnsupportedCharset = entity.DefineError(entity.Unsupported, "unsupported_charset",
@@ -91,18 +77,10 @@ var (
 		"this path accepts only WebSocket connections; "+wire.ProxyAdvice)
 	errMalformedHTTP = entity.DefineError(entity.Invalid, "malformed_http",
 		"the request is not valid HTTP")
-	errUnsupportedTusVersion = entity.DefineError(entity.Unsupported, "unsupported_tus_version",
-		"the Tus-Resumable header must be {version}")
-	errInvalidHeader = entity.DefineError(entity.Invalid, "invalid_header",
-		"the {header} header {requirement}")
 	errAdminOperationFailed = entity.DefineError(entity.Internal, "admin_operation_failed",
 		"the operation failed: {detail}")
-	errClientDisconnected = entity.DefineError(entity.Expired, "client_disconnected",
-		"the client disconnected before the response was complete")
 	errRequestTimeout = entity.DefineError(entity.Expired, "request_timeout",
 		"the request did not arrive in time; check your connection, and try again")
-	errRangeNotSatisfiable = entity.DefineError(entity.Invalid, "range_not_satisfiable",
-		"the requested byte range is outside the file")
 	errDataDirMismatch = entity.DefineError(entity.Conflict, "data_dir_mismatch",
 		"the server at {address} uses the data directory {actual}, not {expected}; pass the right server's address with --addr, or correct --data-dir")
 	errHeadersTooLarge = entity.DefineError(entity.TooLarge, "headers_too_large",

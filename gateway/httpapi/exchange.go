@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -11,74 +13,94 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
-	"kith/internal/service/publicpages"
+	"kith/gateway/ratelimit"
 )
 
-// An exchange holds the state of one request as it passes through the middleware.
-type exchange struct {
-	ctx     *fasthttp.RequestCtx
-	route   *route          // Server.notFound until set by dispatch
+// An Exchange is one request and its response.
+type Exchange struct {
+	Ctx    *fasthttp.RequestCtx
+	Caller entity.Caller // set by authentication, or by the route
+	Body   []byte        // see Route.MaxBodyBytes; pooled, so it is valid only until Route.Serve returns
+
+	// RateLimit, if Route.Middleware sets it, replaces the caller's rate limit for this request. It returns
+	// zero if the request is allowed, or else the time to wait.
+	RateLimit func(r *ratelimit.Requests, p *policy.Policy, now time.Time) time.Duration
+
+	server  *Server
+	route   *route          // Server.notFound until set by withRoute
 	began   time.Time       // when the request was fully received
-	caller  entity.Caller   // set by withAuth
 	lease   auth.Lease      // set by withAuth
-	body    []byte          // set by withBody; pooled, so it must not be retained
-	allowed func() *problem // revalidates the server key; nil for user tokens
+	allowed func() *Problem // revalidates the server key; nil for user tokens
 	scopes  []pb.Op_Scope   // the server key's scopes
 	begun   bool            // a command was submitted and may have taken effect
-	place   *pb.FilePlace   // set by withFileLink
-	byLink  bool            // the request uses a file link, and caller is the link's creator
 }
 
-func (x *exchange) header(name string) string { return string(x.ctx.Request.Header.Peek(name)) }
+// Header returns the value of a request header, or "".
+func (x *Exchange) Header(name string) string { return string(x.Ctx.Request.Header.Peek(name)) }
 
-// lastSegment returns the last segment of the request path.
-func (x *exchange) lastSegment() string {
-	path := string(x.ctx.URI().PathOriginal())
-	return path[strings.LastIndexByte(path, '/')+1:]
+// Host returns the request's host name, without the port.
+func (x *Exchange) Host() string { return (&url.URL{Host: string(x.Ctx.Host())}).Hostname() }
+
+// Path returns the request's path. It is neither decoded nor normalized, so that an alternative encoding
+// cannot bypass a proxy's path rules.
+func (x *Exchange) Path() string { return string(x.Ctx.URI().PathOriginal()) }
+
+// PathValue returns the part of Path that matches a wildcard in Route.Path, or "".
+func (x *Exchange) PathValue(wildcard string) string {
+	value, _ := x.route.pattern.match(x.Path(), wildcard)
+	return value
 }
+
+// Policy returns the policy of the caller's tenant, or nil if the tenant is not served.
+func (x *Exchange) Policy() *policy.Policy { return x.server.policy(x.Caller.Tenant) }
+
+// ResetLatency excludes the time so far from the latency metric. Call it after streaming a request body.
+func (x *Exchange) ResetLatency() { x.began = time.Now() }
 
 // internalError returns the problem for a request that failed because of a bug.
-func (x *exchange) internalError() *problem {
+func (x *Exchange) internalError() *Problem {
 	if x.begun {
-		return problemFromError(errCommandInterrupted)
+		return ProblemOf(errCommandInterrupted)
 	}
-	return problemFromError(entity.ErrInternal)
+	return ProblemOf(entity.ErrInternal)
 }
 
-// handlerFunc handles an exchange. It returns a problem to reject the request.
-type handlerFunc func(*exchange) *problem
+// HandlerFunc handles an exchange. It returns a problem to reject the request.
+type HandlerFunc func(*Exchange) *Problem
 
 // withMetrics records each request's status and latency.
-func (s *Server) withMetrics(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
+func (s *Server) withMetrics(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
 		x.began = time.Now()
 		p := next(x)
-		s.metrics.countResponse(x.route, x.ctx.Response.StatusCode(), time.Since(x.began))
+		s.metrics.countResponse(x.route, x.Ctx.Response.StatusCode(), time.Since(x.began))
 		return p
 	}
 }
 
 // withProblems writes and logs any problem that next returns.
-func (s *Server) withProblems(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
+func (s *Server) withProblems(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
 		if p := next(x); p != nil {
 			p.Instance = fmt.Sprintf("%016x", rand.Uint64())
-			if p.write(x.ctx); x.route.ai {
-				p.rewriteForAI(x.ctx)
+			if p.write(x.Ctx); x.route.WriteError != nil {
+				x.route.WriteError(x, p)
 			}
-			p.log(s.log, x.route.name)
+			p.log(s.log, x.route.Name)
 		}
 		return nil
 	}
 }
 
-// withRecovery converts a panic to an error response, so that it does not crash the process.
-func (s *Server) withRecovery(next handlerFunc) handlerFunc {
-	return func(x *exchange) (p *problem) {
+// WithRecovery converts a panic to an error response, so that it does not crash the process. The server
+// applies it to every route. A route needs it only for the goroutines that it starts.
+func (s *Server) WithRecovery(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) (p *Problem) {
 		defer func() {
 			if r := recover(); r != nil {
-				s.logPanic(x.route.name, r)
+				s.logPanic(x.route.Name, r)
 				p = x.internalError()
 			}
 		}()
@@ -87,9 +109,9 @@ func (s *Server) withRecovery(next handlerFunc) handlerFunc {
 }
 
 // withHeaders sets the headers common to all responses.
-func (s *Server) withHeaders(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
-		setSecurityHeaders(x.ctx)
+func (s *Server) withHeaders(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		setSecurityHeaders(x.Ctx)
 		return next(x)
 	}
 }
@@ -102,10 +124,10 @@ func setSecurityHeaders(ctx *fasthttp.RequestCtx) {
 
 // withFramingCheck prevents request smuggling by rejecting requests that a proxy might parse differently.
 // It also closes the connection, because any remaining data cannot be trusted.
-func (s *Server) withFramingCheck(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
-		if fault := framingFault(x.ctx); fault != "" {
-			p := problemFromError(errAmbiguousHTTPFraming.With(fault))
+func (s *Server) withFramingCheck(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		if fault := framingFault(x.Ctx); fault != "" {
+			p := ProblemOf(errAmbiguousHTTPFraming.With(fault))
 			p.hangUp = true
 			return p
 		}
@@ -122,79 +144,70 @@ const corsMaxAge = "600"
 
 // withCORS sets the CORS headers for allowed origins. dispatch completes the response to preflight
 // requests.
-func (s *Server) withCORS(next handlerFunc) handlerFunc {
+func (s *Server) withCORS(next HandlerFunc) HandlerFunc {
 	if len(s.cfg.Origins) == 0 {
 		return next
 	}
-	return func(x *exchange) *problem {
-		h := &x.ctx.Response.Header
+	return func(x *Exchange) *Problem {
+		h := &x.Ctx.Response.Header
 		h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin) // Required even if this origin is not allowed.
-		origin := x.header(fasthttp.HeaderOrigin)
+		origin := x.Header(fasthttp.HeaderOrigin)
 		if origin == "" || !slices.Contains(s.cfg.Origins, anyOrigin) && !slices.Contains(s.cfg.Origins, origin) {
 			return next(x)
 		}
 		h.Set(fasthttp.HeaderAccessControlAllowOrigin, origin)
-		h.Set(fasthttp.HeaderAccessControlExposeHeaders, "Retry-After, WWW-Authenticate, Location, Content-Range, Content-Disposition, "+
-			"Tus-Resumable, Tus-Version, Tus-Extension, Upload-Offset, Upload-Length, Upload-Expires")
-		if x.ctx.IsOptions() {
-			h.Set(fasthttp.HeaderAccessControlAllowMethods, "GET, HEAD, POST, PATCH, DELETE")
-			h.Set(fasthttp.HeaderAccessControlAllowHeaders, "Authorization, Content-Type, Idempotency-Key, Range, X-HTTP-Method-Override, X-Request-ID, "+
-				"Tus-Resumable, Upload-Offset, Upload-Length, Upload-Metadata, Upload-Checksum")
+		h.Set(fasthttp.HeaderAccessControlExposeHeaders, x.route.corsHeaders("Retry-After, WWW-Authenticate, Location, Content-Range, Content-Disposition"))
+		if x.Ctx.IsOptions() {
+			h.Set(fasthttp.HeaderAccessControlAllowMethods, "GET, HEAD, POST, PUT, PATCH, DELETE")
+			h.Set(fasthttp.HeaderAccessControlAllowHeaders, x.route.corsHeaders("Authorization, Content-Type, Idempotency-Key, Range, X-Request-ID"))
 			h.Set(fasthttp.HeaderAccessControlMaxAge, corsMaxAge)
 		}
 		return next(x)
 	}
 }
 
-// dispatch routes a request. It matches the raw path without decoding or normalizing it, so that an
-// alternative encoding cannot bypass a proxy's path rules.
-func (s *Server) dispatch(x *exchange) *problem {
-	path := string(x.ctx.URI().PathOriginal())
-	r := s.routes[path]
-	if r == nil {
-		r = s.parentRoute(path)
+// withRoute finds the request's route.
+func (s *Server) withRoute(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		x.route = cmp.Or(s.routes.Load().find(x.Path()), s.notFound)
+		return next(x)
 	}
-	if r == nil && strings.HasPrefix(path, publicpages.Prefix) {
-		r = s.publicPages
+}
+
+// dispatch checks the HTTP method and runs the route.
+func (s *Server) dispatch(x *Exchange) *Problem {
+	r := x.route
+	if r == s.notFound {
+		return ProblemOf(ErrPathNotFound)
 	}
-	if r == nil {
-		r = s.redirectRoute(path)
-	}
-	if r == nil {
-		r = s.docsRoute(path)
-	}
-	if r == nil {
-		return problemFromError(errPathNotFound)
-	}
-	x.route = r
-	method := string(x.ctx.Method())
+	method := string(x.Ctx.Method())
 	switch {
-	case slices.Contains(r.verbs, method):
-		return r.serve(x)
+	case slices.Contains(r.Methods, method):
+		return r.chain(x)
 	case method == fasthttp.MethodOptions:
-		x.ctx.Response.Header.Set(fasthttp.HeaderAllow, r.allow())
-		for _, field := range r.options {
-			x.ctx.Response.Header.Set(field[0], field[1])
+		x.Ctx.Response.Header.Set(fasthttp.HeaderAllow, r.allow())
+		for name, value := range r.OptionsHeaders {
+			x.Ctx.Response.Header.Set(name, value)
 		}
-		x.ctx.SetStatusCode(fasthttp.StatusNoContent)
+		x.Ctx.SetStatusCode(fasthttp.StatusNoContent)
 		return nil
 	}
-	p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(r.allow()))
+	p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With(r.allow()))
 	p.allow = r.allow()
 	return p
 }
 
-// parentRoute returns the prefix route for path's parent directory, or nil.
-func (s *Server) parentRoute(path string) *route {
-	if r := s.routes[path[:strings.LastIndexByte(path, '/')+1]]; r != nil && r.below {
-		return r
+// corsHeaders appends the route's CORSHeaders to a comma-separated list.
+func (r *route) corsHeaders(list string) string {
+	for _, name := range r.CORSHeaders {
+		list += ", " + name
 	}
-	return nil
+	return list
 }
 
 // allow returns the value of the route's Allow header.
 func (r *route) allow() string {
-	return strings.Join(append(slices.Clone(r.verbs), fasthttp.MethodOptions), ", ")
+	return strings.Join(append(slices.Clone(r.Methods), fasthttp.MethodOptions), ", ")
 }
 
 // hangUp closes the connection after this response. The client can still read the

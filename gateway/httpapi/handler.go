@@ -1,17 +1,16 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 	"net/netip"
-	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
-	"kith/actors/pb"
-	"kith/gateway/ratelimit"
 )
 
 // Handler serves the methods with the option `gateway`, which need I/O and so cannot run in an
@@ -28,53 +27,52 @@ type RequestInfo struct {
 	Cookie    func(name string) string
 	SetCookie *http.Cookie // set by the handler; sent even with an error response
 
-	// MayRead and Allowed are set only for Deps.Handlers. See AIRequest.
-	MayRead bool
-	Allowed func() error
+	// The remaining fields are set only for methods that need a token.
+	Header  func(name string) string
+	MayRead bool         // see Exchange.MayRead
+	Allowed func() error // see Exchange.AccessCheck
+}
+
+// Handle passes the `gateway` methods of the named .proto services to h. Call it before Serve. It returns
+// an error if a service has no such method, or already has a Handler.
+func (s *Server) Handle(h Handler, services ...string) error {
+	for _, service := range services {
+		if !slices.ContainsFunc(s.registry.Methods(), func(m *entity.Method) bool { return m.Gateway && strings.HasPrefix(m.Name, service+".") }) {
+			return fmt.Errorf("service %s has no gateway methods", service)
+		}
+		if s.handlers[service] != nil {
+			return fmt.Errorf("service %s already has a handler", service)
+		}
+		s.handlers[service] = h
+	}
+	return nil
 }
 
 // callHandler passes a request to the Handler of its service.
-func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *problem) {
-	if err := x.route.method.CheckCaller(x.caller); err != nil {
-		return nil, problemFromError(err)
+func (s *Server) callHandler(x *Exchange, req proto.Message) (proto.Message, *Problem) {
+	if err := x.route.method.CheckCaller(x.Caller); err != nil {
+		return nil, ProblemOf(err)
 	}
-	if file, ok := req.(*pb.LinkFileRequest); ok && s.files != nil {
-		return s.link(x, file)
-	}
-	info := &RequestInfo{Caller: x.caller, From: s.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
+	info := &RequestInfo{Caller: x.Caller, From: x.ClientIP(), Host: x.Host(), Cookie: func(name string) string { return string(x.Ctx.Request.Header.Cookie(name)) }}
 	service, _, _ := strings.Cut(x.route.method.Name, ".")
-	handler, own := s.handlers[service]
-	if own {
-		info.MayRead, info.Allowed = x.mayRead(), s.stillAllowedConcurrent(x)
-	} else {
-		handler = s.handler
+	handler := s.handlers[service]
+	if handler == nil {
+		s.log.Error("gateway method has no handler", "method", x.route.Name)
+		return nil, ProblemOf(entity.ErrInternal)
+	}
+	if !x.route.method.Open {
+		info.Header, info.MayRead, info.Allowed = x.Header, x.MayRead(), x.AccessCheck()
 	}
 	reply, err := handler.Answer(info, req)
 	if info.SetCookie != nil {
-		x.ctx.Response.Header.Set(fasthttp.HeaderSetCookie, info.SetCookie.String())
+		x.Ctx.Response.Header.Set(fasthttp.HeaderSetCookie, info.SetCookie.String())
 	}
 	if err == nil {
 		return reply, nil
 	}
 	refused := entity.Public(err)
 	if refused.Code == entity.Internal {
-		s.log.Error("gateway handler failed", "method", x.route.name, "error", err)
+		s.log.Error("gateway handler failed", "method", x.route.Name, "error", err)
 	}
-	return nil, problemFromError(refused)
+	return nil, ProblemOf(refused)
 }
-
-// ServeLocalText serves an auto-refreshing plain text page to browsers on this machine. It requires a
-// loopback host name to prevent DNS rebinding. Call it before Serve.
-func (s *Server) ServeLocalText(path string, text func() string) {
-	s.addRoute(path, "page", func(x *exchange) *problem {
-		if !ratelimit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
-			return problemFromError(errLocalOnly)
-		}
-		x.ctx.Response.Header.Set("Refresh", "3")
-		x.ctx.SetContentType("text/plain; charset=utf-8")
-		x.ctx.SetBodyString(text())
-		return nil
-	}, fasthttp.MethodGet)
-}
-
-func (x *exchange) host() string { return (&url.URL{Host: string(x.ctx.Host())}).Hostname() }

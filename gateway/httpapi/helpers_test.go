@@ -105,7 +105,6 @@ type fixture struct {
 	key      ed25519.PrivateKey
 	served   chan error // what Serve returned
 	signOuts atomic.Uint32
-	copies   fakeExporter
 
 	mu     sync.Mutex // guards the fields below
 	policy policy.Policy
@@ -184,7 +183,6 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 	fx.server, err = New(cfg, Deps{
 		Registry: registry(tb), Submitter: fx.node, Tokens: auth.NewCache(verifier, auth.DefaultCacheSize), Policy: fx.policyOf,
 		Requests: fx.requests, SignOuts: func(entity.Caller) uint32 { return fx.signOuts.Load() }, Now: fx.now, Metrics: fx.metrics, Log: slog.New(slog.NewTextHandler(fx.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Exporter: &fx.copies,
 	})
 	if err != nil {
 		tb.Fatal(err)
@@ -252,9 +250,9 @@ func doBy(tb testing.TB, client *http.Client, r *http.Request) (*http.Response, 
 
 // wantProblem checks that a response is a problem with the given status and code, and
 // returns it.
-func wantProblem(tb testing.TB, resp *http.Response, body []byte, status int, code string) problem {
+func wantProblem(tb testing.TB, resp *http.Response, body []byte, status int, code string) Problem {
 	tb.Helper()
-	var p problem
+	var p Problem
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&p); err != nil {

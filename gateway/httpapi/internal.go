@@ -159,17 +159,17 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			i.deps.Log.Error("internal handler panicked", "path", path, "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
-			problemFromError(entity.ErrInternal).write(ctx)
+			ProblemOf(entity.ErrInternal).write(ctx)
 		}
 	}()
 	setSecurityHeaders(ctx)
 	if fault := framingFault(ctx); fault != "" {
-		p := problemFromError(errAmbiguousHTTPFraming.With(fault))
+		p := ProblemOf(errAmbiguousHTTPFraming.With(fault))
 		p.hangUp = true
 		p.write(ctx)
 		return
 	}
-	ctx.Conn().(*conn).markBusy()
+	ctx.Conn().(*conn).MarkBusy()
 	page := i.pages[path]
 	if page == nil && strings.HasPrefix(path, profiles) {
 		page = i.profile
@@ -178,9 +178,9 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	refused, operator := i.refuseCrossSite(ctx), func() string { return operatorOf(ctx) }
 	switch {
 	case proven && isConsole(path): // A page served through the socket would have full operator access.
-		refused = problemFromError(errConsoleNotOnSocket)
+		refused = ProblemOf(errConsoleNotOnSocket)
 	case proven && i.wrongPort(ctx):
-		refused = problemFromError(errOperatorSocketMismatch)
+		refused = ProblemOf(errOperatorSocketMismatch)
 	case refused == nil && proven:
 		refused = i.refuseOtherDataDir(ctx)
 	case refused != nil:
@@ -199,9 +199,9 @@ func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		problemFromError(errOperatorPathNotFound).write(ctx)
+		ProblemOf(errOperatorPathNotFound).write(ctx)
 	case !ctx.IsGet() && !ctx.IsHead():
-		p := newProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("GET"))
+		p := NewProblem(fasthttp.StatusMethodNotAllowed, errHTTPMethodNotAllowed.With("GET"))
 		p.allow = "GET, HEAD"
 		p.write(ctx)
 	default:

@@ -136,7 +136,7 @@ func TestInternal_CheckPanics(t *testing.T) {
 	log := &syncBuffer{}
 	url := startInternal(t, log, Check{Name: "broken", Ready: func() error { panic("secret") }})
 	resp, body := ask(t, "GET", url+"/readyz")
-	var p problem
+	var p Problem
 	if err := json.Unmarshal([]byte(body), &p); err != nil || resp.StatusCode != 500 || p.Code != "internal" {
 		t.Errorf("status = %d (%v), want a problem: %s", resp.StatusCode, err, body)
 	}

@@ -10,32 +10,32 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// userHeader names the user that a server key acts as. If the header is absent, the key acts as the
+// UserHeader names the user that a server key acts as. If the header is absent, the key acts as the
 // tenant.
-const userHeader = "Kith-User"
+const UserHeader = "Kith-User"
 
 // authenticateKey authenticates a request with a server key.
-func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next handlerFunc) *problem {
+func (s *Server) authenticateKey(x *Exchange, tenant string, hash []byte, next HandlerFunc) *Problem {
 	t, key, p := s.serverKey(x, tenant, hash)
 	if p != nil {
 		return p
 	}
-	m, named := x.route.method, x.ctx.Request.Header.PeekAll(userHeader)
+	m, named := x.route.method, x.Ctx.Request.Header.PeekAll(UserHeader)
 	user, scope := "", m.AsTenant
 	if len(named) > 0 { // Reject an empty header, so that a client bug cannot act as the tenant.
 		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
-			return problemFromError(entity.ErrInvalidUserID.With(userHeader))
+			return ProblemOf(entity.ErrInvalidUserID.With(UserHeader))
 		}
 	}
-	x.caller = entity.KeyCaller(t, key.Name, user)
-	if err := m.CheckCaller(x.caller); err != nil {
-		return problemFromError(err)
+	x.Caller = entity.KeyCaller(t, key.Name, user)
+	if err := m.CheckCaller(x.Caller); err != nil {
+		return ProblemOf(err)
 	}
 	if !slices.Contains(key.Scopes, scope) {
-		return problemFromError(errInsufficientScope.With(ScopeName(scope)))
+		return ProblemOf(errInsufficientScope.With(ScopeName(scope)))
 	}
 	x.scopes = key.Scopes
-	x.allowed = func() *problem {
+	x.allowed = func() *Problem {
 		_, _, p := s.serverKey(x, tenant, hash)
 		return p
 	}
@@ -44,13 +44,13 @@ func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next h
 
 // serverKey looks up a key and checks its IP allowlist. Keys are not cached, so revocation takes effect
 // immediately.
-func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *problem) {
-	unknown := problemFromError(errServerKeyInvalid)
+func (s *Server) serverKey(x *Exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *Problem) {
+	unknown := ProblemOf(errServerKeyInvalid)
 	t, ok := s.tenant(tenant)
 	if !ok {
 		return 0, nil, unknown
 	}
-	from := s.client(x)
+	from := x.ClientIP()
 	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Keys.List"), To: entity.TenantRef(t), Caller: ratelimit.AnonymousCaller(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
@@ -60,7 +60,7 @@ func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tena
 		return 0, nil, unknown
 	}
 	if networks, err := ratelimit.ParseProxies(found[0].Networks); err != nil || len(networks) > 0 && !networks.Trust(from) {
-		return 0, nil, problemFromError(errServerKeyAddressDenied)
+		return 0, nil, ProblemOf(errServerKeyAddressDenied)
 	}
 	return t, found[0], nil
 }
@@ -68,14 +68,14 @@ func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tena
 // recordImpersonation records that a server key is about to act as a user, without registering a device.
 // If the user has an unmet requirement, the key may manage the account but not read or write on the user's
 // behalf.
-func (s *Server) recordImpersonation(x *exchange) *problem {
-	if x.caller.IsTenant() {
+func (s *Server) recordImpersonation(x *Exchange) *Problem {
+	if x.Caller.IsTenant() {
 		return nil
 	}
 	m := x.route.method
-	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
+	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.Caller.Ref(), Caller: x.Caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
-		return problemFromError(restricted)
+		return ProblemOf(restricted)
 	}
 	return p
 }
@@ -86,4 +86,10 @@ func ScopeName(s pb.Op_Scope) string {
 		return ""
 	}
 	return strings.ToLower(s.String())
+}
+
+// MayRead reports whether responses may include message content. It is false only for server keys without
+// the read scope.
+func (x *Exchange) MayRead() bool {
+	return x.Caller.Key() == "" || slices.Contains(x.scopes, pb.Op_READ)
 }

@@ -156,16 +156,16 @@ func (c *conn) removeEvictable() {
 	}
 }
 
-// markBusy protects the connection from eviction until markIdle is called.
-func (c *conn) markBusy() {
+// MarkBusy protects the connection from eviction until MarkIdle is called.
+func (c *conn) MarkBusy() {
 	c.listener.mu.Lock()
 	defer c.listener.mu.Unlock()
 	c.listener.clearBacklog(c)
 	c.removeEvictable()
 }
 
-// markIdle makes the connection evictable again.
-func (c *conn) markIdle() {
+// MarkIdle makes the connection evictable again.
+func (c *conn) MarkIdle() {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -192,7 +192,7 @@ type conn struct {
 	prefix    netip.Prefix            // key for limits.perIP; zero if the limit does not apply
 	proxied   bool                    // the peer is a trusted proxy
 	inspector requestInspector        // inspects the current request
-	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by markBusy
+	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by MarkBusy
 	unread    atomic.Bool             // the peer may be sending data that will not be read
 	backlog   backlogEntry
 	once      sync.Once

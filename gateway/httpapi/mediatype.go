@@ -33,9 +33,9 @@ const mediaNames = "application/json or application/protobuf"
 
 // negotiate returns the media types of the request and the response. Content-Type may be omitted only if
 // the body is empty, and then defaults to JSON.
-func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p *problem) {
+func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p *Problem) {
 	if coding := h.Peek(fasthttp.HeaderContentEncoding); len(coding) > 0 && !bytes.EqualFold(coding, []byte("identity")) {
-		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedContentEncoding)
+		return nil, nil, NewProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedContentEncoding)
 	}
 	name, charset := parseMedia(string(h.ContentType()))
 	in = mediaByName[name]
@@ -43,12 +43,12 @@ func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p 
 	case name == "" && bodyBytes == 0:
 		in = jsonMedia
 	case in == nil:
-		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedMediaType.With(mediaNames))
+		return nil, nil, NewProblem(fasthttp.StatusUnsupportedMediaType, ErrUnsupportedMediaType.With(mediaNames))
 	case charset != "" && charset != "utf-8":
-		return nil, nil, newProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedCharset)
+		return nil, nil, NewProblem(fasthttp.StatusUnsupportedMediaType, errUnsupportedCharset)
 	}
 	if out = accepted(string(h.Peek(fasthttp.HeaderAccept)), in); out == nil {
-		return nil, nil, newProblem(fasthttp.StatusNotAcceptable, errNotAcceptable.With(mediaNames))
+		return nil, nil, NewProblem(fasthttp.StatusNotAcceptable, errNotAcceptable.With(mediaNames))
 	}
 	return in, out, nil
 }
@@ -79,15 +79,15 @@ func accepted(accept string, in *mediaType) *mediaType {
 		if name = strings.TrimSpace(name); name == "*/*" || name == "application/*" {
 			m = in
 		}
-		if q := quality(parameters); m != nil && (q > most || q == most && q > 0 && m == in) {
+		if q := Quality(parameters); m != nil && (q > most || q == most && q > 0 && m == in) {
 			best, most = m, q
 		}
 	}
 	return best
 }
 
-// quality returns the q-value in the parameters of an Accept item. The default is 1.
-func quality(parameters string) float64 {
+// Quality returns the q-value in the parameters of an Accept item. The default is 1.
+func Quality(parameters string) float64 {
 	for parameter := range strings.SplitSeq(parameters, ";") {
 		key, value, _ := strings.Cut(parameter, "=")
 		if !strings.EqualFold(strings.TrimSpace(key), "q") {

@@ -141,16 +141,17 @@ func TestMemory_UnreadResponsesShareLimit(t *testing.T) {
 }
 
 func TestMemory_IncompleteBodiesShareLimit(t *testing.T) {
-	const conns = 2 * maxBacklog / maxAIRequestBytes
+	const bodyBytes = 256 << 10
+	const conns = 2 * maxBacklog / bodyBytes
 	fx := prepare(t, func(c *Config) { c.MaxConnsPerIP = 2 * conns })
-	fx.server.routes[methodPath+"Messages.Send"].ai = true // These have the largest bodies.
+	fx.server.routes.Load().literal[methodPath+"Messages.Send"].MaxBodyBytes = bodyBytes
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	fx.listen(t, ln)
 	sent := fmt.Sprintf("POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
-		fx.token(t, "one", "ann", "phone"), maxAIRequestBytes, strings.Repeat(" ", maxAIRequestBytes-1))
+		fx.token(t, "one", "ann", "phone"), bodyBytes, strings.Repeat(" ", bodyBytes-1))
 	first := fx.dial(t)
 	_, _ = io.WriteString(first, sent) // It may be cut off at any time.
 	for range conns {
@@ -174,8 +175,8 @@ func TestBody_SmallWithoutToken(t *testing.T) {
 
 func TestMemory_BodyStaysWithinLimit(t *testing.T) {
 	fx, size := prepare(t, nil), make(chan int, 1)
-	fx.server.routes[methodPath+"Messages.Send"].serve = fx.server.withBody(func(x *exchange) *problem {
-		size <- cap(x.body)
+	fx.server.routes.Load().literal[methodPath+"Messages.Send"].chain = fx.server.withBody(func(x *Exchange) *Problem {
+		size <- cap(x.Body)
 		return nil
 	})
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -61,6 +61,6 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 }
 
 func (m *metrics) countResponse(r *route, status int, took time.Duration) {
-	m.requests.WithLabelValues(r.name, strconv.Itoa(status)).Inc()
+	m.requests.WithLabelValues(r.Name, strconv.Itoa(status)).Inc()
 	r.latency.Observe(took.Seconds())
 }

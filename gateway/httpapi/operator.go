@@ -158,7 +158,7 @@ func (i *InternalServer) wrongPort(ctx *fasthttp.RequestCtx) bool {
 
 // refuseOtherDataDir rejects a command that targets a different data directory. It compares with
 // os.SameFile, so symbolic links and relative paths match.
-func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *problem {
+func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *Problem {
 	header := string(ctx.Request.Header.Peek(DataDirHeader))
 	if header == "" {
 		return nil
@@ -170,13 +170,13 @@ func (i *InternalServer) refuseOtherDataDir(ctx *fasthttp.RequestCtx) *problem {
 	if os.SameFile(namedDir, ownDir) {
 		return nil
 	}
-	return newProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(ctx.Host(), own, named))
+	return NewProblem(fasthttp.StatusMisdirectedRequest, errDataDirMismatch.With(ctx.Host(), own, named))
 }
 
 // operatorOnly rejects TCP requests for endpoints that require the operator socket. The health and version
 // endpoints are public, and /metrics is allowed with the metrics token.
-func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *problem {
-	var p *problem
+func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *Problem {
+	var p *Problem
 	switch path {
 	case "/healthz", "/readyz", "/version":
 		return nil
@@ -184,9 +184,9 @@ func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *pr
 		if i.hasMetricsToken(ctx) {
 			return nil
 		}
-		p = problemFromError(errMetricsTokenRequired.With(i.deps.Socket))
+		p = ProblemOf(errMetricsTokenRequired.With(i.deps.Socket))
 	default:
-		p = problemFromError(errOperatorSocketRequired.With(i.deps.Socket, path))
+		p = ProblemOf(errOperatorSocketRequired.With(i.deps.Socket, path))
 	}
 	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
@@ -209,7 +209,7 @@ func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 
 // refuseCrossSite rejects browser requests initiated by other sites. It checks Origin and Sec-Fetch-Site
 // to prevent CSRF, and Host to prevent DNS rebinding.
-func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
+func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *Problem {
 	h := &ctx.Request.Header
 	host := string(ctx.Host())
 	origin, site := string(h.Peek(fasthttp.HeaderOrigin)), string(h.Peek("Sec-Fetch-Site"))
@@ -221,9 +221,9 @@ func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
 		slices.ContainsFunc(append([]string{"localhost"}, i.deps.Names...), func(own string) bool { return strings.EqualFold(own, name) })
 	switch {
 	case !named:
-		return problemFromError(errHostNotAllowed.With(name))
+		return ProblemOf(errHostNotAllowed.With(name))
 	case origin != "" && !strings.EqualFold(origin, "http://"+host), site != "" && site != "none" && site != "same-origin":
-		return problemFromError(errCrossSiteRequest)
+		return ProblemOf(errCrossSiteRequest)
 	}
 	return nil
 }

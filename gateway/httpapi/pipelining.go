@@ -59,6 +59,6 @@ func withoutPipelining(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 		}
 		c.inspector = requestInspector{}
 		c.trackResponse(ctx)
-		c.markIdle()
+		c.MarkIdle()
 	}
 }

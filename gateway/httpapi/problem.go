@@ -17,8 +17,8 @@ import (
 // retryAfter is the default Retry-After delay. Most overloads clear within this time.
 const retryAfter = time.Second
 
-// A problem is an RFC 9457 error response. Its exported fields form the JSON body.
-type problem struct {
+// A Problem is an RFC 9457 error response.
+type Problem struct {
 	Type   string `json:"type"` // "kith:" followed by the error code
 	Title  string `json:"title"`
 	Status int    `json:"status"`
@@ -26,20 +26,22 @@ type problem struct {
 	Limit    int    `json:"limit,omitempty"`    // the limit that was exceeded
 	Instance string `json:"instance,omitempty"` // identifies this response in the log
 
-	err        *entity.Error
-	retryAfter time.Duration
-	allow      string // the value of Allow
-	challenge  string // the value of WWW-Authenticate
-	param      string // AI API only: name of the invalid request field
-	final      bool   // AI API only: tells clients not to retry, regardless of the status
-	hangUp     bool   // close the connection: the data after the request cannot be trusted
+	Err        *entity.Error `json:"-"`
+	RetryAfter time.Duration `json:"-"` // the value of Retry-After, or 0
+	Extra      any           `json:"-"` // passed from Route.Serve to Route.WriteError
+
+	allow     string // the value of Allow
+	challenge string // the value of WWW-Authenticate
+	hangUp    bool   // close the connection: the data after the request cannot be trusted
 }
 
-// problemFromError returns the problem for an entity.Error.
-func problemFromError(e *entity.Error) *problem {
-	p := newProblem(e.Code.HTTP(), e)
+// ProblemOf returns the problem for a non-nil error. Any error other than an entity.Error becomes
+// entity.ErrInternal, so its text does not reach the client.
+func ProblemOf(err error) *Problem {
+	e := entity.Public(err)
+	p := NewProblem(e.Code.HTTP(), e)
 	if e.Code == entity.Exhausted || e.Code == entity.Overloaded || e.Code == entity.Unknown {
-		p.retryAfter = retryAfter
+		p.RetryAfter = retryAfter
 	}
 	if e.Code == entity.Unauthorized {
 		p.challenge = challengeInvalid
@@ -47,19 +49,19 @@ func problemFromError(e *entity.Error) *problem {
 	return p
 }
 
-// newProblem is like refusal, but uses the given HTTP status and sets no headers.
-func newProblem(status int, e *entity.Error) *problem {
-	return &problem{
+// NewProblem is like ProblemOf, but uses the given HTTP status and sets no headers.
+func NewProblem(status int, e *entity.Error) *Problem {
+	return &Problem{
 		Type: "kith:" + e.Code.String(), Title: fasthttp.StatusMessage(status), Status: status,
-		ErrorBody: wire.NewErrorBody(e), err: e,
+		ErrorBody: wire.NewErrorBody(e), Err: e,
 	}
 }
 
 // write replaces the response's status and body with p. Existing headers are kept.
-func (p *problem) write(ctx *fasthttp.RequestCtx) {
+func (p *Problem) write(ctx *fasthttp.RequestCtx) {
 	h := &ctx.Response.Header
-	if p.retryAfter > 0 {
-		h.Set(fasthttp.HeaderRetryAfter, strconv.Itoa(int(math.Ceil(p.retryAfter.Seconds()))))
+	if p.RetryAfter > 0 {
+		h.Set(fasthttp.HeaderRetryAfter, strconv.Itoa(int(math.Ceil(p.RetryAfter.Seconds()))))
 	}
 	if p.allow != "" {
 		h.Set(fasthttp.HeaderAllow, p.allow)
@@ -81,10 +83,17 @@ func (p *problem) write(ctx *fasthttp.RequestCtx) {
 
 // log logs a problem without any request content. Server failures are warnings. Everything else is logged
 // at debug level, so that clients cannot flood the log.
-func (p *problem) log(log *slog.Logger, method string) {
+func (p *Problem) log(log *slog.Logger, method string) {
 	level := slog.LevelDebug
 	if p.Status == fasthttp.StatusInternalServerError || p.Status == fasthttp.StatusGatewayTimeout {
 		level = slog.LevelWarn
 	}
 	log.Log(context.Background(), level, "http request failed", "method", method, "status", p.Status, "code", p.Code, "reason", p.Reason, "instance", p.Instance)
+}
+
+// TooManyRequests returns a rate limit error with Retry-After set to wait.
+func TooManyRequests(wait time.Duration) *Problem {
+	p := ProblemOf(entity.ErrRateLimited)
+	p.RetryAfter = wait
+	return p
 }

@@ -9,15 +9,15 @@ import (
 
 // withClientLimit limits the concurrent requests per client IP address behind a trusted proxy. Connection
 // limits cannot do this, because clients share the proxy's connections.
-func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
-	return func(x *exchange) *problem {
-		c := x.ctx.Conn().(*conn)
+func (s *Server) withClientLimit(next HandlerFunc) HandlerFunc {
+	return func(x *Exchange) *Problem {
+		c := x.Ctx.Conn().(*conn)
 		if !c.proxied {
 			return next(x)
 		}
-		address := ratelimit.AddressOf(s.client(x))
+		address := ratelimit.AddressOf(x.ClientIP())
 		if !c.listener.addresses.Take(address) {
-			p := problemFromError(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
+			p := ProblemOf(errTooManyConcurrentRequests.With(s.cfg.MaxConnsPerIP))
 			p.Limit = s.cfg.MaxConnsPerIP
 			return p
 		}
@@ -26,10 +26,10 @@ func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 	}
 }
 
-// client returns the client's IP address, or the zero Addr if a trusted proxy did not report it.
-func (s *Server) client(x *exchange) netip.Addr {
-	if c := x.ctx.Conn().(*conn); !c.proxied {
+// ClientIP returns the client's IP address, or the zero Addr if a trusted proxy did not report it.
+func (x *Exchange) ClientIP() netip.Addr {
+	if c := x.Ctx.Conn().(*conn); !c.proxied {
 		return ratelimit.PeerOf(c.RemoteAddr())
 	}
-	return s.cfg.Proxies.Client(string(bytes.Join(x.ctx.Request.Header.PeekAll("X-Forwarded-For"), []byte{','})))
+	return x.server.cfg.Proxies.Client(string(bytes.Join(x.Ctx.Request.Header.PeekAll("X-Forwarded-For"), []byte{','})))
 }

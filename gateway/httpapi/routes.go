@@ -2,10 +2,11 @@ package httpapi
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"strings"
 	"sync"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/valyala/fasthttp"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -16,65 +17,47 @@ import (
 // methodPath is the path prefix of all API methods.
 const methodPath = "/v1/"
 
-// A route handles the requests for one path.
-type route struct {
-	name    string   // label in metrics and logs
-	verbs   []string // the allowed HTTP methods, besides OPTIONS
-	serve   handlerFunc
-	below   bool        // also match paths with one additional segment
-	options [][2]string // headers of the OPTIONS response
-	ai      bool        // use the AI API's body size limit and error format
-	latency prometheus.Observer
-
-	method    *entity.Method               // nil for a page
-	requestID protoreflect.FieldDescriptor // nil if the method takes no request_id
-}
-
-// addRoutes adds a route for each method that clients may call, and for the pages.
-func (s *Server) addRoutes() {
-	s.routes = map[string]*route{}
-	call := s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(s.serveCall))))
+// addMethods adds a route for each method that clients may call, and for the list of methods.
+func (s *Server) addMethods() error {
+	var routes []*route
 	for _, m := range s.registry.PublicMethods() {
-		r := s.addRoute(methodPath+m.Name, m.Name, call, fasthttp.MethodPost)
-		if r.method = m; m.Open {
-			r.serve = s.withBody(s.serveCall)
+		r := s.newRoute(Route{
+			Path: methodPath + m.Name, Name: m.Name, Methods: []string{fasthttp.MethodPost}, MaxBodyBytes: wire.MaxMessageBytes, Serve: s.serveCall,
+		}, m)
+		if m.Open {
+			r.MaxBodyBytes = maxOpenBytes
 		}
 		if !m.ReadOnly() {
 			r.requestID = m.New().ProtoReflect().Descriptor().Fields().ByName("request_id")
 		}
+		routes = append(routes, r)
 	}
-	s.addPage("/", "index", "text/plain; charset=utf-8", func() []byte {
+	return errors.Join(s.addRoutes(routes), s.Mount(
+		constantPage(methodPath, "methods", "application/json", func() []byte { return listPage(Describe(s.registry.PublicMethods())) }),
+		Route{Path: wire.SocketPath, Name: "websocket", Methods: []string{fasthttp.MethodGet}, Serve: func(*Exchange) *Problem {
+			return NewProblem(fasthttp.StatusUpgradeRequired, errUpgradeRequired)
+		}},
+	))
+}
+
+// addHome serves the files of page, or a one-line introduction if page is nil.
+func (s *Server) addHome(page fs.FS) error {
+	if page != nil {
+		return s.addStaticFiles(page)
+	}
+	return s.Mount(constantPage("/", "index", "text/plain; charset=utf-8", func() []byte {
 		return []byte("This is Kith. POST " + methodPath + "<Service>.<Method> calls a method; GET " + methodPath + " lists them.\n")
-	})
-	s.addPage(methodPath, "methods", "application/json", func() []byte { return listPage(Describe(s.registry.PublicMethods())) })
-	s.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
-		return newProblem(fasthttp.StatusUpgradeRequired, errUpgradeRequired)
-	}, fasthttp.MethodGet)
-	s.notFound = &route{name: "none", latency: s.metrics.latency.WithLabelValues("none")}
+	}))
 }
 
-func (s *Server) addRoute(path, name string, serve handlerFunc, verbs ...string) *route {
-	r := &route{name: name, verbs: verbs, serve: serve, latency: s.metrics.latency.WithLabelValues(name)}
-	s.routes[path] = r
-	return r
-}
-
-// rulesAt returns a copy of method renamed to path. A route uses it to inherit the method's access rules,
-// while errors and the user's security log show the path.
-func (s *Server) rulesAt(path, method string) *entity.Method {
-	rules := *s.registry.ByName(method)
-	rules.Name = path
-	return &rules
-}
-
-// addPage adds a page with constant content, which is rendered at the first request.
-func (s *Server) addPage(path, name, contentType string, render func() []byte) {
+// constantPage returns a route whose content is rendered at the first request.
+func constantPage(path, name, contentType string, render func() []byte) Route {
 	body := sync.OnceValue(render)
-	s.addRoute(path, name, func(x *exchange) *problem {
-		x.ctx.SetContentType(contentType)
-		x.ctx.SetBody(body())
+	return Route{Path: path, Name: name, Serve: func(x *Exchange) *Problem {
+		x.Ctx.SetContentType(contentType)
+		x.Ctx.SetBody(body())
 		return nil
-	}, fasthttp.MethodGet, fasthttp.MethodHead)
+	}}
 }
 
 // A MethodList describes the methods of the API. It is the response of GET /v1/, and

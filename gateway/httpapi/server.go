@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"crypto/cipher"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,15 +20,12 @@ import (
 	"kith/actors/invoke"
 	"kith/actors/policy"
 	"kith/gateway/ratelimit"
-	"kith/internal/legal/processors"
-	"kith/internal/service/files"
 )
 
-// Deps contains the dependencies of a Server. Page and the fields after it are optional.
+// Deps contains the dependencies of a Server. Only Page is optional.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter invoke.Submitter
-	Handler   Handler                                 // for the services that are not in Handlers
 	Tenant    func(name string) (entity.Tenant, bool) // resolves the tenant name in a server key
 	Tokens    Verifier                                // called on every request, so it should cache
 	Policy    func(entity.Tenant) *policy.Policy      // returns nil for an unknown tenant
@@ -38,15 +34,7 @@ type Deps struct {
 	Now       func() time.Time                        // clock for rate limits
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
-	Page      fs.FS          // web client files; nil disables the web client
-	Exporter  Exporter       // nil disables data export downloads
-	Docs      Docs           // nil disables the documentation
-	Files     *files.Service // nil disables uploads and downloads
-	Sites     func() []Site  // nil disables public pages
-	AI        AI             // nil disables the AI API
-
-	Handlers   map[string]Handler                      // keyed by service name
-	Processors func(entity.Tenant) processors.Register // requires Sites; nil disables the data processors page
+	Page      fs.FS // web client files; nil disables the web client
 }
 
 // Server serves the public HTTP API.
@@ -54,7 +42,6 @@ type Server struct {
 	cfg       Config
 	registry  *entity.Registry
 	submitter invoke.Submitter
-	handler   Handler
 	handlers  map[string]Handler
 	tenant    func(name string) (entity.Tenant, bool)
 	tokens    Verifier
@@ -67,18 +54,12 @@ type Server struct {
 	registrations *ratelimit.Cache[device, registration]
 	signOuts      func(entity.Caller) uint32
 	metrics       *metrics
-	routes        map[string]*route // by path
-	exports       exports
-	files         *files.Service
-	links         cipher.AEAD
-	sharedLinks   atomic.Pointer[cipher.AEAD]
-	redirects     sync.Map // *route by path; see Redirect
-	docs          Docs
-	documents     sync.Map // *route by path; see docsRoute
-	publicPages   *route   // serves all paths under publicpages.Prefix; nil if disabled
-	notFound      *route   // for requests that match no route
-	aiRequests    aiRequests
-	chain         handlerFunc
+	mounting      sync.Mutex // held while routes is replaced
+	routes        atomic.Pointer[routeTable]
+	notFound      *route // for requests that match no route
+	ctx           context.Context
+	cancel        context.CancelCauseFunc
+	chain         HandlerFunc
 	base          *baseServer
 }
 
@@ -89,7 +70,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, registry: deps.Registry, submitter: deps.Submitter, tokens: deps.Tokens, policy: deps.Policy,
-		docs: deps.Docs, handler: deps.Handler, handlers: deps.Handlers, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
+		handlers: map[string]Handler{}, tenant: deps.Tenant, now: deps.Now, log: deps.Log, connect: deps.Registry.ByName(connectName),
 		requests: deps.Requests, registrations: ratelimit.NewCache[device, registration](maxRegistrations), signOuts: deps.SignOuts,
 	}
 	if s.connect == nil {
@@ -100,38 +81,26 @@ func New(cfg Config, deps Deps) (*Server, error) {
 		return nil, err
 	}
 	s.metrics = m
-	s.addRoutes()
-	if deps.Page != nil {
-		s.addCalendars(deps.Sites)
-	} else {
-		s.addCalendars(nil)
+	s.notFound = s.newRoute(Route{Name: "none"}, nil)
+	s.routes.Store(&routeTable{literal: map[string]*route{}})
+	if err := errors.Join(s.addMethods(), s.addHome(deps.Page)); err != nil {
+		return nil, err
 	}
-	if deps.Exporter != nil {
-		s.addExport(deps.Exporter)
-	}
-	if s.files = deps.Files; s.files != nil {
-		if s.links, err = newLinkCipher(randomLinkKey()); err != nil {
-			return nil, err
-		}
-		s.addUploads()
-		s.addDownloads()
-	}
-	s.addAI(deps.AI)
-	if deps.Sites != nil {
-		s.addPublicPages(deps.Sites, deps.Page != nil)
-	}
-	if deps.Processors != nil {
-		s.addProcessors(deps.Sites, deps.Processors)
-	}
-	if deps.Page != nil {
-		if err := s.addStaticFiles(deps.Page); err != nil {
-			return nil, fmt.Errorf("load web client files: %w", err)
-		}
-	}
-	s.chain = s.withMetrics(s.withProblems(s.withRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withClientLimit(s.withCORS(s.dispatch))))))))
+	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	s.chain = s.withMetrics(s.withProblems(s.WithRecovery(s.withHeaders(s.withFramingCheck(s.withUpgrade(s.withRoute(s.withClientLimit(s.withCORS(s.dispatch)))))))))
 	s.base = newBaseServer(s.settings(), limits{s.cfg.MaxConns, s.cfg.MaxConnsPerIP, s.cfg.Proxies}, m.connMetrics)
 	return s, nil
 }
+
+// Config returns the server's limits and timeouts.
+func (s *Server) Config() Config { return s.cfg }
+
+// Now reads the clock for rate limits, Deps.Now.
+func (s *Server) Now() time.Time { return s.now() }
+
+// Context returns a context that is canceled with entity.ErrServerStopping when Shutdown begins. A
+// long-running request must end then, or it delays the shutdown.
+func (s *Server) Context() context.Context { return s.ctx }
 
 // settings returns the fasthttp configuration. It leaves fasthttp's connection limit at the default,
 // because listener enforces a much lower one.
@@ -147,7 +116,7 @@ func (s *Server) settings() *fasthttp.Server {
 
 func (s *Server) serve(ctx *fasthttp.RequestCtx) {
 	defer s.recoverPanic(ctx)
-	s.chain(&exchange{ctx: ctx, route: s.notFound})
+	s.chain(&Exchange{Ctx: ctx, server: s, route: s.notFound})
 }
 
 // serveMalformed responds to a request that fasthttp could not parse. The connection is closed, because
@@ -155,22 +124,22 @@ func (s *Server) serve(ctx *fasthttp.RequestCtx) {
 func (s *Server) serveMalformed(ctx *fasthttp.RequestCtx, err error) {
 	defer s.recoverPanic(ctx)
 	var small *fasthttp.ErrSmallBuffer
-	var p *problem
+	var p *Problem
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		p = requestTimeout()
 	case errors.As(err, &small):
-		p = newProblem(fasthttp.StatusRequestHeaderFieldsTooLarge, errHeadersTooLarge.With(s.cfg.MaxHeaderBytes))
+		p = NewProblem(fasthttp.StatusRequestHeaderFieldsTooLarge, errHeadersTooLarge.With(s.cfg.MaxHeaderBytes))
 		p.Limit = s.cfg.MaxHeaderBytes
 	default:
-		p = problemFromError(errMalformedHTTP)
+		p = ProblemOf(errMalformedHTTP)
 	}
 	p.hangUp = p.Status != fasthttp.StatusRequestTimeout // After a timeout there is nothing to drain.
-	x := &exchange{ctx: ctx, route: s.notFound}
-	s.withMetrics(s.withProblems(s.withHeaders(func(*exchange) *problem { return p })))(x)
+	x := &Exchange{Ctx: ctx, server: s, route: s.notFound}
+	s.withMetrics(s.withProblems(s.withHeaders(func(*Exchange) *Problem { return p })))(x)
 }
 
-// recoverPanic handles panics that occur outside withRecovery, and closes the connection. It must be
+// recoverPanic handles panics that occur outside WithRecovery, and closes the connection. It must be
 // deferred.
 func (s *Server) recoverPanic(ctx *fasthttp.RequestCtx) {
 	if r := recover(); r != nil {
@@ -192,9 +161,8 @@ func (s *Server) logPanic(method string, r any) {
 func (s *Server) Serve(ln net.Listener) error { return s.base.serve(ln) }
 
 // Shutdown stops accepting connections and waits for in-flight requests. If ctx is done first, it closes
-// the remaining connections and returns an error. AI requests are canceled immediately, because they can
-// run for 30 minutes.
+// the remaining connections and returns an error.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.aiRequests.end(entity.ErrServerStopping)
+	s.cancel(entity.ErrServerStopping)
 	return s.base.shutdown(ctx)
 }

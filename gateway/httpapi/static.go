@@ -80,13 +80,29 @@ type coding struct {
 
 // addStaticFiles registers a route for each file of the web client.
 func (s *Server) addStaticFiles(files fs.FS) error {
-	return walkPage(files, func(name string, serve func(*exchange) *problem) {
-		s.addRoute("/"+name, "page", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	var routes []Route
+	err := walkPage(files, func(name string, serve func(*Exchange) *Problem) {
+		routes = append(routes, Route{Path: "/" + name, Name: "page", Serve: serve})
 	})
+	if err != nil {
+		return fmt.Errorf("load web client files: %w", err)
+	}
+	return s.Mount(routes...)
+}
+
+// StaticFile returns a handler that serves body with compression, an ETag and the web client's security
+// headers. The extension of name determines the content type. Set immutable if the path contains a hash of
+// body, so that browsers cache it indefinitely.
+func StaticFile(name string, body []byte, immutable bool) HandlerFunc {
+	f := newStaticFile(name, body)
+	if immutable {
+		f.cache = cacheForever
+	}
+	return f.serve
 }
 
 // walkPage calls add with the name and handler of each file. The name is empty for indexFile.
-func walkPage(files fs.FS, add func(name string, serve func(*exchange) *problem)) error {
+func walkPage(files fs.FS, add func(name string, serve func(*Exchange) *Problem)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -105,27 +121,23 @@ func walkPage(files fs.FS, add func(name string, serve func(*exchange) *problem)
 
 // serveLazily returns a handler that loads a file on its first request. This saves memory, because reading
 // an embedded file copies it to the heap.
-func serveLazily(files fs.FS, name string) func(*exchange) *problem {
-	load := sync.OnceValues(func() (*staticFile, error) {
+func serveLazily(files fs.FS, name string) func(*Exchange) *Problem {
+	load := sync.OnceValues(func() (HandlerFunc, error) {
 		body, err := fs.ReadFile(files, name)
-		f := newStaticFile(name, body)
-		if strings.HasPrefix(name, hashedFiles) {
-			f.cache = cacheForever
-		}
-		return f, err
+		return StaticFile(name, body, strings.HasPrefix(name, hashedFiles)), err
 	})
-	return func(x *exchange) *problem {
-		f, err := load()
+	return func(x *Exchange) *Problem {
+		serve, err := load()
 		if err != nil {
-			return problemFromError(entity.ErrInternal)
+			return ProblemOf(entity.ErrInternal)
 		}
-		return f.serve(x)
+		return serve(x)
 	}
 }
 
 func newStaticFile(name string, body []byte) *staticFile {
 	f := &staticFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", plain: body}
-	f.tag = sync.OnceValue(func() string { return etagOf(body) })
+	f.tag = sync.OnceValue(func() string { return ETagOf(body) })
 	f.codings = []coding{
 		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
 		{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
@@ -134,51 +146,50 @@ func newStaticFile(name string, body []byte) *staticFile {
 }
 
 // serve responds with the file, or with 304 if the browser already has it.
-func (f *staticFile) serve(x *exchange) *problem {
-	h := &x.ctx.Response.Header
+func (f *staticFile) serve(x *Exchange) *Problem {
+	h := &x.Ctx.Response.Header
 	for _, field := range pageHeaders {
 		h.Add(field[0], field[1])
 	}
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
-	if x.matchETag(f.tag()) {
+	if x.MatchETag(f.tag()) {
 		return nil
 	}
-	x.ctx.SetContentType(f.kind)
-	x.ctx.Conn().(*conn).backlog.shared = true
-	x.ctx.Response.SetBodyRaw(f.plain)
-	accept := x.header(fasthttp.HeaderAcceptEncoding)
+	x.Ctx.SetContentType(f.kind)
+	x.Ctx.Conn().(*conn).backlog.shared = true
+	x.Ctx.Response.SetBodyRaw(f.plain)
 	for _, c := range f.codings {
-		if accepts(accept, c.name) && len(c.body()) < len(f.plain) {
+		if x.AcceptsEncoding(c.name) && len(c.body()) < len(f.plain) {
 			h.Set(fasthttp.HeaderContentEncoding, c.name)
-			x.ctx.Response.SetBodyRaw(c.body())
+			x.Ctx.Response.SetBodyRaw(c.body())
 			break
 		}
 	}
 	return nil
 }
 
-// etagOf returns a weak ETag derived from body's hash.
-func etagOf(body []byte) string {
+// ETagOf returns a weak ETag derived from body's hash.
+func ETagOf(body []byte) string {
 	sum := sha256.Sum256(body)
 	return fmt.Sprintf(`W/"%x"`, sum[:8])
 }
 
-// matchETag sets the ETag header. If tag matches If-None-Match, it also sets status 304 and returns true.
-func (x *exchange) matchETag(tag string) bool {
-	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
-	known := strings.Contains(x.header(fasthttp.HeaderIfNoneMatch), tag)
+// MatchETag sets the ETag header. If tag matches If-None-Match, it also sets status 304 and returns true.
+func (x *Exchange) MatchETag(tag string) bool {
+	x.Ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
+	known := strings.Contains(x.Header(fasthttp.HeaderIfNoneMatch), tag)
 	if known {
-		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
+		x.Ctx.SetStatusCode(fasthttp.StatusNotModified)
 	}
 	return known
 }
 
-// accepts reports whether an Accept-Encoding value allows coding.
-func accepts(accept, coding string) bool {
-	for item := range strings.SplitSeq(accept, ",") {
+// AcceptsEncoding reports whether the Accept-Encoding header allows coding, such as "gzip".
+func (x *Exchange) AcceptsEncoding(coding string) bool {
+	for item := range strings.SplitSeq(x.Header(fasthttp.HeaderAcceptEncoding), ",") {
 		name, parameters, _ := strings.Cut(item, ";")
 		if strings.EqualFold(strings.TrimSpace(name), coding) {
-			return quality(parameters) > 0
+			return Quality(parameters) > 0
 		}
 	}
 	return false

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -19,6 +18,7 @@ var script = strings.Repeat("render('hello');\n", 500)
 func withPage(t *testing.T) *fixture {
 	t.Helper()
 	fx := prepare(t, nil)
+	delete(fx.server.routes.Load().literal, "/")
 	err := fx.server.addStaticFiles(fstest.MapFS{
 		"index.html":          {Data: []byte("<p>GET /v1/ lists the methods.")},
 		"worker.js":           {Data: []byte(script)},
@@ -119,19 +119,4 @@ func TestStatic_UnknownTypeFails(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "notes.doc") {
 		t.Errorf("addFiles = %v, want an error with the name", err)
 	}
-}
-
-func TestRedirect(t *testing.T) {
-	t.Parallel()
-	fx := start(t, nil)
-	fx.server.Redirect("/in/code", func() (string, error) { return "/#there", nil })
-	fx.server.Redirect("/in/broken", func() (string, error) { return "", errors.New("no key") })
-	resp, _ := fx.get(t, http.MethodGet, "/in/code")
-	if resp.StatusCode != http.StatusSeeOther || resp.Header.Get("Location") != "/#there" || resp.Header.Get("Cache-Control") != "no-store" {
-		t.Errorf("status %d, header %v, want 303 to /#there, which is not cached", resp.StatusCode, resp.Header)
-	}
-	resp, body := fx.get(t, http.MethodGet, "/in/broken")
-	wantProblem(t, resp, body, http.StatusInternalServerError, "internal")
-	resp, body = fx.get(t, http.MethodGet, "/in/other")
-	wantProblem(t, resp, body, http.StatusNotFound, "unsupported")
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"kith/actors/entity"
+	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/server"
 )
@@ -42,13 +44,27 @@ func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	var lines strings.Builder
 	for _, user := range users {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
-		n.HTTP.Redirect(path, func() (string, error) {
-			token, err := demoToken(n, tenant, user)
-			return tokenMark + token, err
-		})
+		if err := n.HTTP.Mount(signInRoute(n, path, tenant, user)); err != nil {
+			panic(err) // The path is well-formed and random.
+		}
 		fmt.Fprintf(&lines, "  %-*s   %s\n", width, user, n.PublicURL(tenant)+path)
 	}
 	return lines.String()
+}
+
+// signInRoute redirects from path to the web client, with a new token for user.
+func signInRoute(n *server.Node, path, tenant, user string) httpapi.Route {
+	return httpapi.Route{Path: path, Name: "demo_sign_in", Methods: []string{http.MethodGet}, Serve: func(x *httpapi.Exchange) *httpapi.Problem {
+		token, err := demoToken(n, tenant, user)
+		if err != nil {
+			n.Log.Warn("cannot issue a demo token", "error", err)
+			return httpapi.ProblemOf(entity.ErrInternal)
+		}
+		x.Ctx.Response.Header.Set("Location", tokenMark+token)
+		x.Ctx.Response.Header.Set("Referrer-Policy", "no-referrer")
+		x.Ctx.SetStatusCode(http.StatusSeeOther)
+		return nil
+	}}
 }
 
 // demoTenant returns the first tenant for which the server signs tokens. It returns "" if sign-in links must not be

@@ -105,7 +105,7 @@ func (n *Node) deriveKeys() (err error) {
 // shareLinkKey installs the cluster-wide key for file links, so that a link works on every node.
 func (n *Node) shareLinkKey() error {
 	if key := n.Host.SharedKey("links to files"); key != nil {
-		return n.HTTP.SetLinkKey(key)
+		return n.Files.SetLinkKey(key)
 	}
 	return nil
 }

@@ -14,15 +14,15 @@ import (
 	"kith/internal/service/files"
 )
 
-// Exporter implements httpapi.Exporter.
+// Exporter implements exports.Exporter.
 type Exporter struct{ *Node }
 
-// Permit implements httpapi.Exporter.
+// Permit implements exports.Exporter.
 func (e Exporter) Permit(who entity.Caller) error {
 	return e.beginExport(who, &pb.DownloadExportRequest{})
 }
 
-// Export implements httpapi.Exporter.
+// Export implements exports.Exporter.
 func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
 	return e.writeExport(to, who, language, func(v *entity.View) error {
 		if err := allowed(); err != nil {

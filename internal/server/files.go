@@ -55,7 +55,7 @@ func (n *Node) openFiles(registry *entity.Registry) error {
 		}
 	}
 	n.Files, err = files.New(files.Deps{
-		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
+		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(), UploadStallTimeout: n.Config.Files.UploadStallTimeout,
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
 		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 	})
@@ -199,20 +199,20 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 	}
 	for _, site := range n.sites() {
 		if site.Tenant == owner.Tenant {
-			return site.URL + n.HTTP.ScannerLink(owner, ref)
+			return site.URL + n.Files.ScannerLink(owner, ref)
 		}
 	}
 	return ""
 }
 
 // CheckFiles implements httpapi.Admin.
-func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, error) {
+func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (any, error) {
 	if !o.checking.TryLock() {
-		return files.CheckResult{}, errFilesCheckInProgress
+		return nil, errFilesCheckInProgress
 	}
 	defer o.checking.Unlock()
 	if err := o.Host.CatchUp(); err != nil {
-		return files.CheckResult{}, err
+		return nil, err
 	}
 	done, err := o.checkFiles(req.Delete, time.Time{})
 	if err == nil && req.Read { // This can take hours, so avoid a snapshot, which would pin deleted rows.

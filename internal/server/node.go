@@ -39,7 +39,6 @@ import (
 	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/internal/monitor"
-	"kith/internal/service/aiapi"
 	"kith/internal/service/assistants"
 	"kith/internal/service/console"
 	"kith/internal/service/files"
@@ -309,15 +308,13 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Host.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page,
-		Exporter: Exporter{n}, Handler: n.SignIn, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Files: n.Files, Sites: n.sites,
-		Handlers: map[string]httpapi.Handler{"Translations": n.translations, "Processors": processorsService{n}}, Processors: n.processorRegister,
-		AI: &aiapi.API{Worker: n.assistants, Now: n.Host.Now, Log: n.Log},
+		Tenant: n.Host.Tenant,
 	})
 	if err != nil {
 		return fmt.Errorf("HTTP server: %w", err)
 	}
-	if box := n.Config.Mailbox; box != nil {
-		n.HTTP.ServeLocalText(signin.MailboxPath, box.Text)
+	if err := n.mountRoutes(); err != nil {
+		return fmt.Errorf("HTTP server: %w", err)
 	}
 	if err := n.Webhooks.Serve(localSubmitter{n.Host}); err != nil {
 		return fmt.Errorf("webhooks: %w", err)

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/httpapi"
 	"kith/internal/config"
+	"kith/internal/service/publicpages"
 	"kith/internal/service/signin"
 )
 
@@ -44,11 +44,11 @@ func (n *Node) setAccounts(cfg config.Config) error {
 }
 
 // sites returns the tenants and their public URLs, sorted by tenant name.
-func (n *Node) sites() (all []httpapi.Site) {
+func (n *Node) sites() (all []publicpages.Site) {
 	tenants := n.shown.Load().Tenants
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {
 		if number, served := n.Host.Tenant(name); served {
-			all = append(all, httpapi.Site{Tenant: number, URL: n.PublicURL(name)})
+			all = append(all, publicpages.Site{Tenant: number, URL: n.PublicURL(name)})
 		}
 	}
 	return all

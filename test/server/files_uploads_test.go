@@ -132,7 +132,7 @@ func TestUploads_TimeOutWhenStalledAndResume(t *testing.T) {
 	t.Parallel()
 	withGrowingTimeout(t, func(timeout time.Duration) error {
 		cfg, file := servertest.Config(t, t.TempDir()), randomBytes(100)
-		cfg.HTTP.UploadStallTimeout = timeout
+		cfg.Files.UploadStallTimeout = timeout
 		s, err := startWithConfig(t, cfg)
 		must(t, err)
 		ann := s.clientFor(t, "ann")

@@ -9,7 +9,6 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/httpapi"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
 	"kith/internal/llm/moderation"
@@ -30,7 +29,7 @@ const help = "If you are going through a difficult time, a person can help more 
 	"Please talk to someone you trust, or find a helpline at findahelpline.com. If you are in immediate danger, call your local emergency number."
 
 // refusals maps the endings of rejected or aborted answers to API errors.
-var refusals = map[pb.Generated_Ending]*httpapi.AIError{
+var refusals = map[pb.Generated_Ending]*apiError{
 	pb.Generated_NO_CONSENT:     {Status: http.StatusForbidden, Code: "consent_required", Err: errAIConsentRequired},
 	pb.Generated_REFUSED:        {Status: http.StatusForbidden, Err: errAINotAllowed},
 	pb.Generated_QUOTA_EXCEEDED: {Status: http.StatusTooManyRequests, Code: "insufficient_quota", Final: true, Err: errAIQuotaExceeded},
@@ -46,7 +45,7 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 type admittedRequest struct {
 	*assistants.Pipeline
 	api  *API
-	q    *httpapi.AIRequest
+	q    *apiRequest
 	stop func() // stops the periodic authorization checks
 
 	texts pb.UseTexts
@@ -70,7 +69,7 @@ type receipt struct {
 
 // admit charges the request to the user's quota and creates its usage record. The returned context is
 // canceled if the user loses authorization or withdraws consent.
-func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *admittedRequest, error) {
+func (api *API) admit(ctx context.Context, q *apiRequest, a *assistants.Assistant, withTools bool) (context.Context, *admittedRequest, error) {
 	pipeline := api.Worker.NewPipeline(a, q.Caller, q.Call)
 	switch refusal, err := pipeline.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
 	case err != nil:
@@ -103,9 +102,9 @@ func isTransient(err error) bool {
 	return hasStatus(err, http.StatusServiceUnavailable, http.StatusTooManyRequests)
 }
 
-// hasStatus reports whether err is an AIError with either of the given HTTP statuses.
+// hasStatus reports whether err is an apiError with either of the given HTTP statuses.
 func hasStatus(err error, one, other int) bool {
-	var refused *httpapi.AIError
+	var refused *apiError
 	return errors.As(err, &refused) && (refused.Status == one || refused.Status == other)
 }
 
@@ -170,7 +169,7 @@ func (a *admittedRequest) complete(err error) error {
 // providerError converts a provider failure to an API error. It does not forward the provider's status,
 // because a 401 would wrongly suggest that the caller's token is invalid.
 func providerError(f *llm.ProviderError) error {
-	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Err: errAIModelFailed, RetryAfter: f.RetryAfter, Final: !f.Transient}
+	e := &apiError{Status: http.StatusBadGateway, Code: "model_failed", Err: errAIModelFailed, RetryAfter: f.RetryAfter, Final: !f.Transient}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		e.Status, e.Code, e.Err = http.StatusBadRequest, "model_refused", errAIModelRejected

@@ -15,31 +15,33 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/httpapi"
 	"kith/internal/service/assistants"
 )
 
-// An API implements httpapi.AI. All fields are required.
+// An API serves the OpenAI-compatible API. All exported fields are required.
 type API struct {
 	Worker *assistants.Worker
 	Now    func() time.Time
 	Log    *slog.Logger
+
+	open atomic.Int64 // requests in flight
 }
 
 type object = map[string]any
 
-var errNoModel = &httpapi.AIError{
+var errNoModel = &apiError{
 	Status: http.StatusNotFound, Code: "model_not_found", Param: "model",
 	Err: errAIModelNotFound,
 }
 
-// Models handles GET /v1/models, which lists the tenant's assistants. If q.Model is set, it returns only
+// serveModels handles GET /v1/models, which lists the tenant's assistants. If q.Model is set, it returns only
 // that assistant.
-func (api *API) Models(_ context.Context, q *httpapi.AIRequest) (any, error) {
+func (api *API) serveModels(_ context.Context, q *apiRequest) (any, error) {
 	if q.Model != "" {
 		a, err := api.assistant(q, q.Model)
 		if err != nil {
@@ -65,14 +67,14 @@ func nameOf(item *pb.AssistantItem) string {
 	return strings.TrimPrefix(item.UserId, entity.AssistantPrefix)
 }
 
-func (api *API) assistant(q *httpapi.AIRequest, name string) (*assistants.Assistant, error) {
+func (api *API) assistant(q *apiRequest, name string) (*assistants.Assistant, error) {
 	if a := api.Worker.Assistant(q.Caller.Tenant, name); a != nil {
 		return a, nil
 	}
 	return nil, errNoModel
 }
 
-func (api *API) firstAssistant(q *httpapi.AIRequest) (*assistants.Assistant, error) {
+func (api *API) firstAssistant(q *apiRequest) (*assistants.Assistant, error) {
 	list, err := assistants.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	switch {
 	case err != nil:

@@ -12,7 +12,6 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/gateway/httpapi"
 	"kith/internal/llm"
 	"kith/internal/llm/moderation"
 	"kith/internal/service/assistants"
@@ -33,9 +32,9 @@ type chat struct {
 	calls   []llm.ToolCall // calls to client-defined tools
 }
 
-// Chat handles POST /v1/chat/completions. For a streaming request, it sends the chunks through q and
+// serveChat handles POST /v1/chat/completions. For a streaming request, it sends the chunks through q and
 // returns a nil response.
-func (api *API) Chat(ctx context.Context, q *httpapi.AIRequest) (any, error) {
+func (api *API) serveChat(ctx context.Context, q *apiRequest) (any, error) {
 	req, err := parseChat(q.Body)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"kith/gateway/httpapi"
 	"kith/internal/llm"
 	"kith/internal/llm/moderation"
 )
@@ -21,8 +20,8 @@ const (
 	maxModerated = 32
 )
 
-// Embeddings handles POST /v1/embeddings, using the assistant's embedding_model.
-func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
+// serveEmbeddings handles POST /v1/embeddings, using the assistant's embedding_model.
+func (api *API) serveEmbeddings(ctx context.Context, q *apiRequest) (_ any, err error) {
 	var req struct {
 		Model      string `json:"model"`
 		Input      texts  `json:"input"`
@@ -88,10 +87,10 @@ func (a *admittedRequest) embed(ctx context.Context, req llm.EmbedRequest) (e ll
 var categories = strings.Fields("harassment harassment/threatening hate hate/threatening illicit illicit/violent " +
 	"self-harm self-harm/instructions self-harm/intent sexual sexual/minors violence violence/graphic")
 
-// Moderations handles POST /v1/moderations by moderating each input as if it were a question. The request
+// serveModerations handles POST /v1/moderations by moderating each input as if it were a question. The request
 // requires consent because the inputs can be sent to a remote reviewer, and it counts toward the question
 // quota so that users cannot probe the rules indefinitely.
-func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
+func (api *API) serveModerations(ctx context.Context, q *apiRequest) (_ any, err error) {
 	var req struct {
 		Model string `json:"model"`
 		Input texts  `json:"input"`

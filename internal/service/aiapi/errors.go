@@ -36,4 +36,8 @@ var (
 		"model must be the name of an assistant; list them with GET /v1/models")
 	errAIInvalidRequest = entity.DefineError(entity.Invalid, "ai_invalid_request",
 		"invalid request: {detail}")
+	errTooManyAIRequests = entity.DefineError(entity.Overloaded, "too_many_ai_requests",
+		"the server is generating too many answers; try again in a moment")
+	errClientDisconnected = entity.DefineError(entity.Expired, "client_disconnected",
+		"the client disconnected before the response was complete")
 )

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kith/gateway/httpapi"
 	"kith/internal/llm"
 )
 
@@ -95,7 +94,7 @@ func decode(body []byte, into any) error {
 	if valuesIn(body) > maxValues {
 		return invalid("", "the body must be a JSON object with at most %d values", maxValues)
 	}
-	var refused *httpapi.AIError
+	var refused *apiError
 	var mistyped *json.UnmarshalTypeError
 	switch err := json.Unmarshal(body, into); {
 	case err == nil, errors.As(err, &refused):
@@ -124,7 +123,7 @@ func valuesIn(body []byte) (n int) {
 }
 
 func invalid(param, format string, args ...any) error {
-	return &httpapi.AIError{Status: http.StatusBadRequest, Param: param, Err: errAIInvalidRequest.With(fmt.Sprintf(format, args...))}
+	return &apiError{Status: http.StatusBadRequest, Param: param, Err: errAIInvalidRequest.With(fmt.Sprintf(format, args...))}
 }
 
 // parseChat decodes and validates a chat request, and fills in its embedded llm.Request.

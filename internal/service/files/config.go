@@ -2,6 +2,7 @@ package files
 
 import (
 	"fmt"
+	"time"
 
 	"kith/internal/media"
 	"kith/internal/outbound"
@@ -24,6 +25,9 @@ type Config struct {
 	// not fit. Between garbage collections, actual usage can be two to three times the limit. Default: 512
 	// MiB or a quarter of the memory, whichever is less.
 	MemoryBytes int64 `toml:"memory_bytes"`
+	// UploadStallTimeout is how long an upload may make no progress. Zero means 30 seconds. Only tests set
+	// it.
+	UploadStallTimeout time.Duration `toml:"-"`
 }
 
 // DefaultConfig returns the default file storage settings.

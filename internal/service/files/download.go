@@ -40,6 +40,7 @@ type File struct {
 	service  *Service
 	who      entity.Caller
 	place    *pb.FilePlace
+	size     Size // as requested
 	object   string
 	offset   int64    // start of this size within the object
 	checksum []uint32 // the expected CRC-32C; empty if unknown
@@ -47,7 +48,7 @@ type File struct {
 
 // Find checks that who may download the file at place, and returns it in the requested size.
 func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
-	f := &File{service: s, who: who, place: place}
+	f := &File{service: s, who: who, place: place, size: size}
 	found, err := f.locate()
 	if err != nil {
 		return nil, err

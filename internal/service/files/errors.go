@@ -43,4 +43,12 @@ var (
 		"the upload is longer than its declared size of {size_bytes} bytes")
 	errUploadInterrupted = entity.DefineError(entity.Invalid, "upload_interrupted",
 		"the request body ended early; get the current offset and resume from there")
+	errFileLinkExpired = entity.DefineError(entity.Unauthorized, "file_link_expired",
+		"this link has expired; get a new one with Files.Link")
+	errUnsupportedTusVersion = entity.DefineError(entity.Unsupported, "unsupported_tus_version",
+		"the Tus-Resumable header must be {version}")
+	errInvalidHeader = entity.DefineError(entity.Invalid, "invalid_header",
+		"the {header} header {requirement}")
+	errRangeNotSatisfiable = entity.DefineError(entity.Invalid, "range_not_satisfiable",
+		"the requested byte range is outside the file")
 )

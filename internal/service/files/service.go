@@ -6,12 +6,13 @@
 //	consumers  delete discarded objects; call a tenant's scanner        (consumers.go, scan.go)
 //	check      compare the store with the rows                          (check.go, losses.go)
 //
-// An incomplete upload is a local file, and its row records the durable offset. Package httpapi
-// provides the protocols: tus and HTTP ranges.
+// An incomplete upload is a local file, and its row records the durable offset. Clients use tus
+// (http_upload.go), HTTP ranges (http_download.go), and links if they cannot send a token (http_link.go).
 package files
 
 import (
 	"context"
+	"crypto/cipher"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -53,6 +54,8 @@ type Deps struct {
 	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
 	Log          *slog.Logger
 	Metrics      prometheus.Registerer
+
+	UploadStallTimeout time.Duration // see Config
 }
 
 // Service handles the upload, storage and download of files.
@@ -72,6 +75,10 @@ type Service struct {
 	link     func(owner entity.Caller, ref string) string
 
 	failure atomic.Pointer[error] // error from the most recent store operation, or nil
+
+	now         func() time.Time // Mount sets now and links
+	links       cipher.AEAD
+	sharedLinks atomic.Pointer[cipher.AEAD]
 }
 
 // New returns a Service, which stays idle until Serve is called.

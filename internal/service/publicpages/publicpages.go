@@ -1,4 +1,4 @@
-// Package publicpages renders the web pages of public tribes as plain HTML, without scripts.
+// Package publicpages serves the web pages of public tribes as plain HTML, without scripts.
 //
 // It makes no visibility decisions. It runs ordinary queries as an anonymous caller, to whom
 // conversation.Reader shows only public content, and copies selected fields. User ids are never

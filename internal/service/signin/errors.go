@@ -86,4 +86,6 @@ var (
 		"expires_in must be at most {seconds} seconds")
 	errPasswordHashingOverloaded = entity.DefineError(entity.Overloaded, "password_hashing_overloaded",
 		"the server is handling too many password requests; try again in a moment")
+	errLocalOnly = entity.DefineError(entity.Denied, "local_only",
+		"this page is available only on the server's machine")
 )

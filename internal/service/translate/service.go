@@ -145,6 +145,9 @@ type request struct {
 	strict  bool // whether the caller is a minor
 }
 
+// Mount adds the translation methods to h.
+func (s *Service) Mount(h *httpapi.Server) error { return h.Handle(s, "Translations") }
+
 // Answer implements httpapi.Handler.
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
 	v := &request{Service: s, tenant: s.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}

@@ -1,4 +1,4 @@
-package httpapi
+package files
 
 import (
 	"crypto/aes"
@@ -13,7 +13,9 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
-	"kith/internal/service/files"
+	"kith/actors/policy"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
 )
 
 // fileLinkTTL is the maximum lifetime of a file link.
@@ -24,7 +26,7 @@ const fileLinkTTL = time.Hour
 // the creator. The key is in memory only: clients request new links after a restart. The nodes of a
 // cluster share one key.
 type fileLink struct {
-	Until         int64          `json:"t"` // Unix seconds, by Server.now
+	Until         int64          `json:"t"` // Unix seconds, by Service.now
 	Place         []byte         `json:"p"`
 	Authorization string         `json:"a,omitempty"`
 	User          string         `json:"u,omitempty"` // the user that a server key acts as
@@ -47,7 +49,7 @@ func randomLinkKey() []byte {
 
 // SetLinkKey sets the 32-byte key that a cluster's nodes share to encrypt file links. Links created with
 // this node's own key remain valid on this node.
-func (s *Server) SetLinkKey(key []byte) error {
+func (s *Service) SetLinkKey(key []byte) error {
 	shared, err := newLinkCipher(key)
 	if err == nil {
 		s.sharedLinks.Store(&shared)
@@ -56,69 +58,76 @@ func (s *Server) SetLinkKey(key []byte) error {
 }
 
 // linkCipher returns the cipher for new links.
-func (s *Server) linkCipher() cipher.AEAD {
+func (s *Service) linkCipher() cipher.AEAD {
 	if shared := s.sharedLinks.Load(); shared != nil {
 		return *shared
 	}
 	return s.links
 }
 
-func (s *Server) unseal(sealed []byte, ref string) ([]byte, error) {
+func (s *Service) unseal(sealed []byte, ref string) ([]byte, error) {
 	if text, err := s.linkCipher().Open(nil, nil, sealed, []byte(ref)); err == nil {
 		return text, nil
 	}
 	return s.links.Open(nil, nil, sealed, []byte(ref))
 }
 
-// link implements Files.Link.
-func (s *Server) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *problem) {
-	if _, err := s.files.Find(x.caller, req.File, files.Original); err != nil {
-		return nil, fileProblem(err)
+// Answer implements httpapi.Handler for Files.Link.
+func (s *Service) Answer(info *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
+	place := req.(*pb.LinkFileRequest).File
+	if _, err := s.Find(info.Caller, place, Original); err != nil {
+		return nil, err
 	}
-	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: x.header(fasthttp.HeaderAuthorization), User: x.header(userHeader)}, req.File)}, nil
+	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: info.Header(fasthttp.HeaderAuthorization), User: info.Header(httpapi.UserHeader)}, place)}, nil
 }
 
 // ScannerLink returns a path from which a virus scanner can download a file that is awaiting its scan.
-func (s *Server) ScannerLink(owner entity.Caller, ref string) string {
+func (s *Service) ScannerLink(owner entity.Caller, ref string) string {
 	return s.seal(fileLink{Owner: &owner}, &pb.FilePlace{Ref: ref})
 }
 
-func (s *Server) seal(l fileLink, place *pb.FilePlace) string {
+func (s *Service) seal(l fileLink, place *pb.FilePlace) string {
 	l.Until = s.now().Add(fileLinkTTL).Unix()
 	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // Marshaling cannot fail.
 	text, _ := json.Marshal(l)
 	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }
 
-// withFileLink sets x.place from the URL. If the URL contains an encrypted link, the location and the
+// withFileLink finds the downloadTarget in the URL. If the URL contains an encrypted link, the location and the
 // credentials come from that link.
-func (s *Server) withFileLink(next handlerFunc) handlerFunc {
-	return func(x *exchange) (p *problem) {
-		sealed := x.ctx.QueryArgs().Peek("link")
+func (s *Service) withFileLink(next httpapi.HandlerFunc) httpapi.HandlerFunc {
+	return func(x *httpapi.Exchange) *httpapi.Problem {
+		sealed := x.Ctx.QueryArgs().Peek("link")
 		if sealed == nil {
-			if x.place, p = x.filePlace(); p != nil {
+			place, p := filePlace(x)
+			if p != nil {
 				return p
 			}
+			x.Ctx.SetUserValue(targetKey{}, downloadTarget{place: place})
 			return next(x)
 		}
 		var l fileLink
-		x.place = &pb.FilePlace{Ref: x.lastSegment()}
+		place := &pb.FilePlace{Ref: x.PathValue("ref")}
 		text, err := base64.RawURLEncoding.AppendDecode(nil, sealed)
 		if err == nil {
-			text, err = s.unseal(text, x.place.Ref)
+			text, err = s.unseal(text, place.Ref)
 		}
-		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
-			return problemFromError(errFileLinkExpired)
+		if err != nil || json.Unmarshal(text, &l) != nil || place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
+			return httpapi.ProblemOf(errFileLinkExpired)
 		}
+		x.Ctx.SetUserValue(targetKey{}, downloadTarget{place: place, byLink: l.Owner == nil})
 		if l.Owner != nil {
-			x.caller = *l.Owner
+			x.Caller = *l.Owner
 			return s.serveDownload(x)
 		}
-		h := &x.ctx.Request.Header
-		x.byLink = true
+		// Links have their own rate limit, because their creator cannot stop others from using them.
+		x.RateLimit = func(r *ratelimit.Requests, p *policy.Policy, now time.Time) time.Duration {
+			return r.TakeForLink(x.Caller, place.Ref, p, now)
+		}
+		h := &x.Ctx.Request.Header
 		h.Set(fasthttp.HeaderAuthorization, l.Authorization)
-		if h.Del(userHeader); l.User != "" {
-			h.Set(userHeader, l.User)
+		if h.Del(httpapi.UserHeader); l.User != "" {
+			h.Set(httpapi.UserHeader, l.User)
 		}
 		return next(x)
 	}

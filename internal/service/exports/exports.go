@@ -1,7 +1,8 @@
-package httpapi
+// Package exports serves GET /v1/export, from which users download their data. It limits concurrent
+// downloads and shares them fairly. Package export writes the archive.
+package exports
 
 import (
-	"fmt"
 	"io"
 	"maps"
 	"strings"
@@ -12,7 +13,9 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"kith/actors/entity"
+	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
+	"kith/gateway/wire"
 )
 
 // An Exporter writes all data stored about a user as a ZIP file. Export calls allowed periodically, and
@@ -26,7 +29,7 @@ type Exporter interface {
 
 const (
 	// exportPath is the download path for exports requested with Accounts.Export.
-	exportPath = methodPath + "export"
+	exportPath = "/v1/export"
 
 	// exportRules is the method whose requirements apply to export downloads.
 	exportRules = "Accounts.Export"
@@ -39,14 +42,9 @@ const (
 	// slots are free. It prevents a few users from occupying all slots by stalling and restarting.
 	exportCooldown = time.Hour
 
-	// minExportRate is the minimum download speed in bytes per second, enforced after exportGrace. A
-	// slower client could hold a slot for hours.
-	minExportRate = 16 << 10
-	exportGrace   = 30 * time.Second
-
 	// minContendedRate is the speed in bytes per second below which a download can be preempted when all
-	// slots are taken. Mobile networks exceed it. minExportRate alone is not enough, because an attacker
-	// controls the size of their own export.
+	// slots are taken. Mobile networks exceed it. The minimum speed of all attachments is not enough,
+	// because an attacker controls the size of their own export.
 	minContendedRate = 256 << 10
 )
 
@@ -70,7 +68,7 @@ type exportSlot struct {
 
 // begin reserves a download slot for a user. It may claim the slot of a slow download, which makeRoom then
 // aborts.
-func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
+func (e *exports) begin(who ratelimit.User, mine *exportSlot) *httpapi.Problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportCooldown })
@@ -81,13 +79,13 @@ func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	}
 	switch taken, slow := e.occupancy(who.Tenant, mine.began); {
 	case e.who[who] != nil:
-		return problemFromError(errExportDownloadInProgress)
+		return httpapi.ProblemOf(errExportDownloadInProgress)
 	case taken < most || !e.has(who.Tenant):
 	case slow != nil && !again:
 		mine.replaces, slow.replaced = slow, true
 	default:
-		p := problemFromError(errTooManyExportDownloads)
-		p.retryAfter = time.Minute
+		p := httpapi.ProblemOf(errTooManyExportDownloads)
+		p.RetryAfter = time.Minute
 		return p
 	}
 	if e.who == nil {
@@ -115,16 +113,11 @@ func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *ex
 		if p.replaced {
 			continue
 		}
-		if taken++; who.Tenant == t && due(p.began, p.bytes.Load(), minContendedRate).Before(now) {
-			slow, now = p, due(p.began, p.bytes.Load(), minContendedRate)
+		if taken++; who.Tenant == t && httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate).Before(now) {
+			slow, now = p, httpapi.TransferDeadline(p.began, p.bytes.Load(), minContendedRate)
 		}
 	}
 	return taken, slow
-}
-
-// due returns the deadline for transferring bytes at rate bytes per second, including exportGrace.
-func due(began time.Time, bytes, rate int64) time.Time {
-	return began.Add(exportGrace + time.Duration(bytes/rate)*time.Second)
 }
 
 // has reports whether the tenant has a download in progress. The caller holds mu.
@@ -149,35 +142,41 @@ func (e *exports) end(who ratelimit.User, at time.Time) {
 	}
 }
 
-func (s *Server) addExport(exporter Exporter) {
-	r := s.addRoute(exportPath, "export", s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(func(x *exchange) *problem {
-		return s.export(x, exporter)
-	})))), fasthttp.MethodGet)
-	r.method = s.rulesAt(exportPath, exportRules)
+// A Service serves the exports that its Exporter writes.
+type Service struct {
+	Exporter Exporter
+	exports  exports
+}
+
+// Mount adds the download route to h.
+func (s *Service) Mount(h *httpapi.Server) error {
+	return h.Mount(httpapi.Route{
+		Path: exportPath, Name: "export", Methods: []string{fasthttp.MethodGet}, Rules: exportRules, MaxBodyBytes: wire.MaxMessageBytes, Serve: s.export,
+	})
 }
 
 // export streams the caller's data export.
-func (s *Server) export(x *exchange, exporter Exporter) *problem {
-	if x.caller.Key() != "" {
-		return problemFromError(errExportDownloadDenied)
+func (s *Service) export(x *httpapi.Exchange) *httpapi.Problem {
+	if x.Caller.Key() != "" {
+		return httpapi.ProblemOf(errExportDownloadDenied)
 	}
-	user := ratelimit.UserOf(x.caller)
-	c := x.ctx.Conn()
+	user := ratelimit.UserOf(x.Caller)
+	c := x.Conn()
 	mine := &exportSlot{began: time.Now(), stop: func() { _ = c.Close() }} // The connection may already be closed.
 	if p := s.exports.begin(user, mine); p != nil {
 		return p
 	}
-	if err := exporter.Permit(x.caller); err != nil {
+	if err := s.Exporter.Permit(x.Caller); err != nil {
 		s.exports.end(user, time.Time{})
-		return problemFromError(entity.Public(err))
+		return httpapi.ProblemOf(err)
 	}
 	s.exports.makeRoom(mine) // Preempt only after Permit, so that a rejected request cannot abort a download.
-	allowed := s.stillAllowed(x)
-	language := languageOf(x.header(fasthttp.HeaderAcceptLanguage))
-	stream(x.ctx, func(to io.Writer) error {
+	allowed := x.AccessCheck()
+	language := languageOf(x.Header(fasthttp.HeaderAcceptLanguage))
+	x.SendAttachment(httpapi.Attachment{Name: "kith.zip", ContentType: "application/zip", Sent: &mine.bytes, Write: func(to io.Writer) error {
 		defer func() { s.exports.end(user, time.Now()) }()
-		return exporter.Export(to, x.caller, language, allowed)
-	}, &mine.bytes, s.logPanic)
+		return s.Exporter.Export(to, x.Caller, language, allowed)
+	}})
 	return nil
 }
 
@@ -187,51 +186,4 @@ func languageOf(accept string) string {
 	first, _, _ = strings.Cut(first, ";")
 	first, _, _ = strings.Cut(first, "-")
 	return strings.ToLower(strings.TrimSpace(first))
-}
-
-// stream responds with a ZIP file that write produces in a new goroutine, and adds the bytes transferred
-// to sent. If write fails, the connection is aborted so that the client can detect the truncation.
-func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, sent *atomic.Int64, panicked func(string, any)) {
-	r, w := io.Pipe()
-	go func() { // Exits at the latest when the response ends and r is closed.
-		err := error(nil)
-		defer func() {
-			if p := recover(); p != nil {
-				panicked("export", p)
-				err = fmt.Errorf("panic: %T", p)
-			}
-			_ = w.CloseWithError(err) // Closing a pipe never fails.
-		}()
-		err = write(w)
-	}()
-	ctx.SetContentType("application/zip")
-	ctx.Response.Header.Set(fasthttp.HeaderContentDisposition, `attachment; filename="kith.zip"`)
-	ctx.SetBodyStream(&exportBody{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now(), bytes: sent}, -1)
-}
-
-// exportBody streams an export and enforces a minimum transfer rate.
-type exportBody struct {
-	*io.PipeReader
-	conn  *conn
-	began time.Time
-	bytes *atomic.Int64
-}
-
-// Read implements io.Reader.
-func (b *exportBody) Read(to []byte) (int, error) {
-	if b.bytes.Load() == 0 {
-		b.conn.markBusy() // The connection was marked idle when the handler returned.
-	}
-	if err := b.conn.SetWriteDeadline(due(b.began, b.bytes.Load(), minExportRate)); err != nil {
-		return 0, err
-	}
-	n, err := b.PipeReader.Read(to)
-	b.bytes.Add(int64(n))
-	return n, err
-}
-
-// Close implements io.Closer. The server calls it when the response has ended.
-func (b *exportBody) Close() error {
-	b.conn.markIdle()
-	return b.PipeReader.Close()
 }

@@ -1,4 +1,4 @@
-package httpapi
+package exports
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/gateway/httpapi/httpapitest"
 	"kith/gateway/ratelimit"
 )
 
@@ -31,25 +32,30 @@ func (c *fakeExporter) Export(to io.Writer, who entity.Caller, language string, 
 	return c.write(to, who, allowed)
 }
 
+type fixture struct {
+	*httpapitest.Server
+	service Service
+	copies  fakeExporter
+}
+
+func start(t *testing.T) *fixture {
+	t.Helper()
+	fx := &fixture{}
+	fx.service.Exporter = &fx.copies
+	fx.Server = httpapitest.Start(t, fx.service.Mount)
+	return fx
+}
+
 // export begins a download.
 func (fx *fixture) export(t *testing.T, user string) *http.Response {
 	t.Helper()
-	r := fx.request(t, "export", "")
-	r.Method = http.MethodGet
-	r.Header.Set("Authorization", "Bearer "+fx.token(t, "one", user, "phone"))
-	r.Header.Set("Accept-Language", "ru-RU,ru;q=0.9,en;q=0.5")
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = resp.Body.Close() }) // The test may have read it to its end.
-	return resp
+	return fx.Do(t, http.MethodGet, exportPath, "", "Authorization", "Bearer "+user, "Accept-Language", "ru-RU,ru;q=0.9,en;q=0.5")
 }
 
 // A client must never take a part of the file for the whole.
 func TestExport_CompletesOrFailsVisibly(t *testing.T) {
 	t.Parallel()
-	fx := start(t, nil)
+	fx := start(t)
 	for _, stopped := range []error{nil, errors.New("it was stopped")} {
 		fx.copies.write = func(to io.Writer, _ entity.Caller, _ func() error) error {
 			_, err := to.Write(make([]byte, 100_000))
@@ -67,7 +73,7 @@ func TestExport_CompletesOrFailsVisibly(t *testing.T) {
 
 func TestExport_LimitsConcurrency(t *testing.T) {
 	t.Parallel()
-	fx := start(t, nil)
+	fx := start(t)
 	end := make(chan struct{})
 	fx.copies.write = func(io.Writer, entity.Caller, func() error) error {
 		<-end
@@ -98,7 +104,7 @@ func TestExport_LimitsConcurrency(t *testing.T) {
 
 func TestExport_NeedsPermission(t *testing.T) {
 	t.Parallel()
-	fx := start(t, nil)
+	fx := start(t)
 	fx.copies.permit = func() error { return &entity.Error{Code: entity.Conflict, Msg: "not yet"} }
 	for range 2 { // The first one has ended.
 		resp := fx.export(t, "ann")
@@ -111,20 +117,17 @@ func TestExport_NeedsPermission(t *testing.T) {
 // Whoever holds a stolen phone gets no more of the copy once that phone is signed out.
 func TestExport_EndsOnSignOut(t *testing.T) {
 	t.Parallel()
-	fx := start(t, nil)
-	out := &refusingSubmitter{fakeNode: fx.node}
+	fx := start(t)
 	fx.copies.write = func(_ io.Writer, _ entity.Caller, allowed func() error) error {
 		if err := allowed(); err != nil {
 			t.Errorf("before: %v", err)
 		}
-		fx.signOuts.Add(1)
-		out.refuse.Store(&entity.Error{Code: entity.Unauthorized, Msg: "this device was signed out"})
+		fx.SignOut()
 		if allowed() == nil {
 			t.Error("the device is signed out, and goes on")
 		}
 		return nil
 	}
-	fx.server.submitter = out
 	if _, err := io.ReadAll(fx.export(t, "ann").Body); err != nil {
 		t.Error(err)
 	}
@@ -165,10 +168,10 @@ func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	}
 }
 
-// They read just fast enough for minExportRate, and their copies are large.
+// They read just fast enough for the minimum speed, and their copies are large.
 func TestExport_EvictsSlowDownload(t *testing.T) {
 	t.Parallel()
-	fx := start(t, nil)
+	fx := start(t)
 	fx.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
 		for err == nil && who.User != "ann" {
 			_, err = to.Write(make([]byte, 1<<20))
@@ -182,11 +185,11 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 	if got := fx.export(t, "ann").StatusCode; got != http.StatusServiceUnavailable {
 		t.Fatalf("ann gets %d while nobody is behind", got)
 	}
-	fx.server.exports.mu.Lock()
-	for _, p := range fx.server.exports.who {
+	fx.service.exports.mu.Lock()
+	for _, p := range fx.service.exports.who {
 		p.began = p.began.Add(-time.Hour)
 	}
-	fx.server.exports.mu.Unlock()
+	fx.service.exports.mu.Unlock()
 
 	fx.copies.permit = func() error { return &entity.Error{Code: entity.NotFound, Msg: "there is no copy"} }
 	for range maxExports + 1 {

@@ -1,0 +1,277 @@
+package publicpages
+
+import (
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/valyala/fasthttp"
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
+	"kith/internal/legal/processors"
+	"kith/internal/service/files"
+)
+
+// Public tribes have web pages that require no account. /t/ lists the tribes, /t/<id> shows a tribe, and
+// /t/<id>/<seq> shows a post. Images are served at the page's path followed by /<ref>.
+
+// A Site associates a tenant with its public URL.
+type Site struct {
+	Tenant entity.Tenant
+	URL    string // base URL of the tenant's web client
+}
+
+func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
+
+const (
+	// publicPagePolicy is the Content-Security-Policy for public pages. It allows only same-origin
+	// stylesheets and images.
+	publicPagePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	htmlType         = "text/html; charset=utf-8"
+	// robots is the content of robots.txt. It restricts crawlers to public content.
+	robots = "User-agent: *\nAllow: " + Prefix + "\nAllow: " + SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
+	// maxSites limits the number of tenants searched for a page. Additional tenants need their own host
+	// names.
+	maxSites = 16
+	// maxPublicImageBytes limits the size of an image on a public page. It fits the worst-case thumbnail,
+	// 6.6 MB of noise with an alpha channel.
+	maxPublicImageBytes = 7 << 20
+)
+
+// Rate limits per IP address. The image limit is higher because an album page shows 60 images.
+var (
+	pageRate  = ratelimit.Rate{Each: time.Second, Burst: 30}
+	imageRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
+)
+
+// visitorKey is the rate limit key of public pages. Images are counted separately.
+type visitorKey struct {
+	address netip.Prefix
+	image   bool
+}
+
+// A Service serves the public pages. All exported fields are required.
+type Service struct {
+	Sites      func() []Site
+	Tenant     func(name string) (entity.Tenant, bool)
+	Processors func(entity.Tenant) processors.Register
+	Files      *files.Service
+	Client     bool // whether the web client is also served
+
+	now      func() time.Time
+	visitors ratelimit.Buckets[visitorKey]
+}
+
+// Mount adds the routes of the public pages to h.
+func (s *Service) Mount(h *httpapi.Server) error {
+	s.now, s.visitors = h.Now, ratelimit.NewBuckets[visitorKey]()
+	return h.Mount(
+		httpapi.Route{Path: Prefix + "{page...}", Name: "public_pages", Serve: s.serve},
+		httpapi.Route{Path: SitemapPath, Name: "public_pages", Serve: s.serve},
+		httpapi.Route{Path: StylePath, Name: "page", Serve: httpapi.StaticFile(StylePath, Style, true)},
+		httpapi.Route{Path: "/robots.txt", Name: "page", Serve: s.serveRobots},
+		httpapi.Route{Path: processors.Path, Name: "processors", Serve: s.serveProcessors},
+	)
+}
+
+func (s *Service) serve(x *httpapi.Exchange) *httpapi.Problem {
+	place, ok := parsePublicPath(x.Path())
+	if p := s.limit(x, place.Ref != ""); p != nil {
+		return p
+	}
+	if !ok {
+		return pageNotFound(x)
+	}
+	return s.servePublic(x, sitesAt(s.Sites(), x.Host()), place)
+}
+
+// limit applies the visitor's rate limit for pages or for images.
+func (s *Service) limit(x *httpapi.Exchange, image bool) *httpapi.Problem {
+	rate := pageRate
+	if image {
+		rate = imageRate
+	}
+	if wait := s.visitors.Take(visitorKey{ratelimit.SiteOf(x.ClientIP()), image}, rate, s.now()); wait > 0 {
+		return httpapi.TooManyRequests(wait)
+	}
+	return nil
+}
+
+func (s *Service) serveRobots(x *httpapi.Exchange) *httpapi.Problem {
+	x.Ctx.SetContentType("text/plain; charset=utf-8")
+	x.Ctx.SetBodyString(robots)
+	if there := sitesAt(s.Sites(), x.Host()); len(there) > 0 {
+		x.Ctx.Response.AppendBodyString("Sitemap: " + there[0].origin() + SitemapPath + "\n")
+	}
+	return nil
+}
+
+// serveProcessors lists a tenant's data processors. The tenant is selected by the tenant query parameter,
+// or else by the host name if that is unambiguous.
+func (s *Service) serveProcessors(x *httpapi.Exchange) *httpapi.Problem {
+	if p := s.limit(x, false); p != nil {
+		return p
+	}
+	args := x.Ctx.QueryArgs()
+	tenant, found := s.Tenant(string(args.Peek("tenant")))
+	if there := sitesAt(s.Sites(), x.Host()); len(args.Peek("tenant")) == 0 && len(there) == 1 {
+		tenant, found = there[0].Tenant, true
+	}
+	if !found {
+		return pageNotFound(x)
+	}
+	language, r := languageOf(x), s.Processors(tenant)
+	if i := slices.IndexFunc(Languages, func(l *Language) bool { return l.Code == string(args.Peek("language")) }); i >= 0 {
+		language = Languages[i]
+	}
+	setHTMLHeaders(x)
+	x.Ctx.SetBody(Processors(language, r.RunBy, r.List(language.Code)))
+	return nil
+}
+
+// parsePublicPath parses the path of a public page or image, accepting only its canonical form. place is
+// empty for the tribe list and the sitemap.
+func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
+	if place = (&pb.FilePlace{}); path == Prefix || path == SitemapPath {
+		return place, true
+	}
+	parts := strings.Split(strings.TrimPrefix(path, Prefix), "/")
+	if last := len(parts) - 1; last > 0 && conversation.IsFile(parts[last]) {
+		place.Ref, parts = parts[last], parts[:last]
+	}
+	numbers := []*uint64{&place.ConversationId, &place.Seq}
+	for i, part := range parts {
+		n, err := strconv.ParseUint(part, 10, entity.NumberBits)
+		if err != nil || part[0] == '0' || i >= len(numbers) {
+			return place, false
+		}
+		*numbers[i] = n
+	}
+	return place, true
+}
+
+// sitesAt returns up to maxSites sites that match host. If none match, all sites are candidates, and the
+// tribe id determines the tenant.
+func sitesAt(all []Site, host string) []Site {
+	there := slices.DeleteFunc(slices.Clone(all), func(s Site) bool {
+		u, err := url.Parse(s.URL)
+		return err != nil || !strings.EqualFold(u.Hostname(), host)
+	})
+	if len(there) == 0 {
+		there = all
+	}
+	return there[:min(len(there), maxSites)]
+}
+
+// servePublic serves a page or image from the first of sites where it exists.
+func (s *Service) servePublic(x *httpapi.Exchange, sites []Site, place *pb.FilePlace) *httpapi.Problem {
+	from := ratelimit.SiteOf(x.ClientIP()).Addr() // Group by network, so that using many addresses gains no extra transfer slots.
+	for _, site := range sites {
+		var p *httpapi.Problem
+		if x.Caller = ratelimit.AnonymousCaller(site.Tenant, from); place.Ref != "" {
+			p = s.servePublicImage(x, place)
+		} else {
+			p = s.servePublicPage(x, &Request{Origin: site.origin(), Client: s.Client, Tribe: place.ConversationId, Seq: place.Seq})
+		}
+		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
+			return p
+		}
+	}
+	return pageNotFound(x)
+}
+
+func (s *Service) servePublicPage(x *httpapi.Exchange, pageReq *Request) *httpapi.Problem {
+	var failed *httpapi.Problem
+	pageReq.After, pageReq.Language = string(x.Ctx.QueryArgs().Peek("after")), languageOf(x)
+	pageReq.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
+		if reply, failed = x.Call(req); failed == nil {
+			return reply, nil
+		}
+		if failed.Status == fasthttp.StatusNotFound {
+			return nil, errPublicPageNotFound
+		}
+		return nil, entity.ErrInternal
+	}
+	write, kind := pageReq.Page, htmlType
+	if x.Path() == SitemapPath {
+		write, kind = pageReq.Sitemap, "application/xml; charset=utf-8"
+	}
+	body, err := write()
+	if err != nil {
+		return failed
+	}
+	setHTMLHeaders(x)
+	if x.Ctx.SetContentType(kind); !unchanged(x, httpapi.ETagOf(body)) {
+		if x.AcceptsEncoding("gzip") {
+			x.Ctx.Response.Header.Set(fasthttp.HeaderContentEncoding, "gzip")
+			body = fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestSpeed)
+		}
+		x.Ctx.SetBody(body)
+	}
+	return nil
+}
+
+// servePublicImage serves an image's thumbnail. If there is none, it serves the original, up to
+// maxPublicImageBytes. Videos and documents require an account.
+func (s *Service) servePublicImage(x *httpapi.Exchange, place *pb.FilePlace) *httpapi.Problem {
+	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.Ctx.QueryArgs().Peek("size"))]
+	if !ok {
+		return httpapi.ProblemOf(errPublicPageNotFound)
+	}
+	f, err := s.Files.Find(x.Caller, place, size)
+	switch {
+	case err != nil:
+		return httpapi.ProblemOf(err)
+	case f.Kind != pb.FileMetadata_IMAGE || f.Bytes > maxPublicImageBytes:
+		return httpapi.ProblemOf(errPublicPageNotFound)
+	case unchanged(x, f.ETag()):
+		return nil
+	}
+	return f.Send(x)
+}
+
+// unchanged reports whether the client's cached response is current. Clients must revalidate every time,
+// because a post may stop being public.
+func unchanged(x *httpapi.Exchange, tag string) bool {
+	x.Ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-cache")
+	return x.MatchETag(tag)
+}
+
+// pageNotFound writes the 404 page, which is identical for missing and private content.
+func pageNotFound(x *httpapi.Exchange) *httpapi.Problem {
+	setHTMLHeaders(x)
+	x.Ctx.SetStatusCode(fasthttp.StatusNotFound)
+	x.Ctx.SetBody(NotFoundPage(languageOf(x)))
+	return nil
+}
+
+func setHTMLHeaders(x *httpapi.Exchange) {
+	h := &x.Ctx.Response.Header
+	h.SetContentType(htmlType)
+	h.Set(fasthttp.HeaderContentSecurityPolicy, publicPagePolicy)
+	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
+	h.Add(fasthttp.HeaderVary, "Accept-Encoding, Accept-Language")
+}
+
+// languageOf returns the supported language that best matches Accept-Language.
+func languageOf(x *httpapi.Exchange) *Language {
+	best, most := Languages[0], 0.0
+	for item := range strings.SplitSeq(x.Header(fasthttp.HeaderAcceptLanguage), ",") {
+		name, parameters, _ := strings.Cut(item, ";")
+		code, _, _ := strings.Cut(strings.TrimSpace(name), "-")
+		for _, l := range Languages {
+			if q := httpapi.Quality(parameters); strings.EqualFold(code, l.Code) && q > most {
+				best, most = l, q
+			}
+		}
+	}
+	return best
+}

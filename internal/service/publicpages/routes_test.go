@@ -1,0 +1,28 @@
+package publicpages
+
+import (
+	"net/http"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/gateway/httpapi/httpapitest"
+)
+
+// Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.
+func TestPublicPages_RateLimitIsPerNetwork(t *testing.T) {
+	t.Parallel()
+	s := httpapitest.Start(t, (&Service{Sites: func() []Site { return []Site{{Tenant: 1}} }}).Mount)
+	addresses := []string{"2001:db8:1:1::1", "2001:db8:1:2::1", "2001:db8:2:1::1"}
+	callers := make(chan entity.Caller, len(addresses))
+	s.Answer(func(c *entity.Call) entity.Result {
+		callers <- c.Caller
+		return entity.Result{Err: errPublicPageNotFound}
+	})
+	for _, from := range addresses {
+		s.Do(t, http.MethodGet, "/t/5", "", "X-Forwarded-For", from)
+	}
+	close(callers)
+	if a, b, other := <-callers, <-callers, <-callers; a != b || a == other {
+		t.Errorf("one site is %v and %v, and another %v; want two visitors", a, b, other)
+	}
+}
