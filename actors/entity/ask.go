@@ -10,37 +10,48 @@ import (
 )
 
 // Ask runs a query on another entity, as the same caller and on the durable view. The query may be
-// internal, and performs its usual permission checks. Use AskAll to batch queries. QueryAsks limits the
-// number of asks per request, including nested asks.
+// internal, and performs its usual permission checks. QueryAsks limits the number of asks per request,
+// including nested asks. Do not call Ask in a loop: use AskAll or Each.
+//
+// The error is the other entity's rejection. If its store is unreachable, Ask does not return, and the
+// whole call fails as Overloaded.
 //
 // When a command or hook calls Ask, the kernel aborts the command, runs the query, and restarts the
 // command with the answer. The entity handles other calls in the meantime. An answer can be a few
 // milliseconds stale, so store the data for a strict invariant on the entity that enforces it.
 func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
-	q := v.view().ask(req)
-	if tx := v.view().tx; tx != nil && !q.answered {
-		panic(askAbort{q})
-	}
+	q := v.view().askAndWait(req)
 	if q.err != nil {
 		return reply, q.err
 	}
 	return q.reply.(Resp), nil
 }
 
+// AskOptional is like Ask, but returns nil if the other entity rejects the query, for example because the
+// caller may not see the item, or if its rows are damaged. An Overloaded error aborts the whole call.
+func AskOptional[Resp Message](v Viewer, req Message) Resp {
+	a := answerOf[Resp](v.view().askAndWait(req))
+	if a.Err != nil && a.Err.Code == Overloaded {
+		panic(queryAbort{a.Err})
+	}
+	return a.Reply
+}
+
 // AskAll is like Ask, but runs several queries as one batch. It returns the answers in request order.
-func AskAll[Resp proto.Message, Req Message](v Viewer, reqs []Req) []Answer[Resp] {
+func AskAll[Resp proto.Message, Req Message](viewer Viewer, reqs []Req) []Answer[Resp] {
+	v := viewer.view()
+	if v.tx == nil {
+		return Each(v, reqs, func(req Req) Answer[Resp] { return answerOf[Resp](v.askAndWait(req)) })
+	}
 	all := make([]Answer[Resp], len(reqs))
 	var open askAbort
 	for i, req := range reqs {
-		q := v.view().ask(req)
-		all[i].Err = q.err
-		if q.reply != nil {
-			all[i].Reply = q.reply.(Resp)
-		}
-		if !q.answered {
+		q := v.ask(req)
+		if all[i] = answerOf[Resp](q); !q.answered {
 			open = append(open, q)
 		}
 	}
+	v.checkLoop()
 	if len(open) > 0 {
 		panic(open)
 	}
@@ -53,17 +64,25 @@ type Answer[Resp proto.Message] struct {
 	Err   *Error // nil on success
 }
 
-// PendingAsk is a query to another entity whose answer a Step needs.
+func answerOf[Resp proto.Message](q *PendingAsk) Answer[Resp] {
+	if q.reply == nil {
+		return Answer[Resp]{Err: q.err}
+	}
+	return Answer[Resp]{Reply: q.reply.(Resp)}
+}
+
+// PendingAsk is a query to another entity whose answer a Step or query needs.
 type PendingAsk struct {
 	Method *Method
 	To     Ref
 	Caller Caller
 	Req    Message
 
-	key      string // method name and encoded request
-	answered bool
-	reply    proto.Message
-	err      *Error
+	key       string // equal for identical asks; in a query, the encoded Call
+	unlimited bool   // made inside View.Unlimited
+	answered  bool
+	reply     proto.Message
+	err       *Error
 }
 
 // Answer records the query's reply or error.
@@ -89,34 +108,40 @@ func (a Answers) Add(questions []*PendingAsk) {
 // askAbort is the panic value that aborts a Step until its asks are answered.
 type askAbort []*PendingAsk
 
-// ask creates a PendingAsk for req. In a query, it is answered immediately. In a command, it has an answer
-// only if an earlier attempt of the Step made the same ask.
+// askAndWait returns the answered ask for req. In a command, it aborts the Step if there is no answer yet.
+func (v *View) askAndWait(req Message) *PendingAsk {
+	q := v.ask(req)
+	v.checkLoop()
+	switch {
+	case q.answered:
+	case v.tx != nil:
+		panic(askAbort{q})
+	default:
+		v.await()
+	}
+	return q
+}
+
+// ask creates a PendingAsk for req. A query answers it immediately, or queues it for another store. In a
+// command, it has an answer only if an earlier attempt of the Step made the same ask.
 func (v *View) ask(req Message) *PendingAsk {
 	m := v.reg.byReq[req.ProtoReflect().Descriptor().FullName()]
 	if m == nil || !m.ReadOnly() || m.On == pb.Kind_OUTSIDE && v.tx == nil {
 		panic(fmt.Sprintf("entity: %s cannot be asked here", req.ProtoReflect().Descriptor().Name()))
 	}
-	if v.query == nil {
-		v.query = &queryState{asks: QueryAsks.Of(v.policy)} // Allocated lazily: most commands never ask.
-	}
-	if v.query.asks--; v.query.asks < 0 {
-		panic(limitExceeded{"queries asked"})
-	}
-	q := &PendingAsk{Method: m, Caller: v.caller, Req: req}
+	state := v.state()
 	to, refusal := m.target(&Call{Method: m, Caller: v.caller, Req: req}, v.reg.secret)
-	q.To = to
+	q := &PendingAsk{Method: m, To: to, Caller: v.caller, Req: req, unlimited: state.branch.unlimited != nil}
+	if v.reg.stores != nil && v.tx == nil && refusal == nil && to != v.ref {
+		state.enqueue(q)
+		return q
+	}
+	state.chargeAsk()
 	switch {
 	case refusal != nil:
 		q.Answer(nil, refusal)
 	case v.tx == nil:
-		asked := v.reg.query(v.reader(), to, v.caller, v.policy)
-		asked.now, asked.query = v.now, v.query
-		if read := v.query.read[to]; read != nil {
-			asked.rows = read
-		}
-		reply, err := answer(m, asked, req)
-		v.query.cache(to, asked.rows.(*queryCache))
-		q.Answer(reply, Public(err))
+		v.answerLocally(q)
 	case to == v.ref:
 		panic(fmt.Sprintf("entity: an entity asks itself for %s, but would not see its own pending writes; "+
 			"call the function behind the query instead", m.Name))
@@ -126,8 +151,34 @@ func (v *View) ask(req Message) *PendingAsk {
 	return q
 }
 
-// Once memoizes compute for the duration of a query, including its nested asks. key must have a dedicated
-// type and include every input of compute. In a command, Once always calls compute.
+// answerLocally runs an ask on the rows that v reads.
+func (v *View) answerLocally(q *PendingAsk) {
+	read := v.query.read[q.To]
+	if read == nil {
+		read = &queryCache{Reader: v.reader()}
+	}
+	asked := &View{ref: q.To, caller: q.Caller, now: v.now, policy: v.policy, reg: v.reg, rows: read, budget: StepReads.Of(v.policy), query: v.query}
+	reply, err := answer(q.Method, asked, q.Req)
+	v.query.cache(q.To, read)
+	q.Answer(reply, Public(err))
+}
+
+// chargeAsk counts one ask against the policy, except inside View.Unlimited.
+func (q *queryState) chargeAsk() {
+	if q.branch.unlimited == nil {
+		q.spendAsks(1)
+	}
+}
+
+func (q *queryState) spendAsks(n int) {
+	if q.asks -= n; q.asks < 0 {
+		panic(limitExceeded{"queries asked"})
+	}
+}
+
+// Once memoizes compute for the duration of a query, including the nested asks that read the same
+// snapshot. key must have a dedicated type and include every input of compute. In a command, Once always
+// calls compute. Branches of Each may each call it, but they all get the first result.
 func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 	v := viewer.view()
 	if v.tx != nil {
@@ -137,6 +188,9 @@ func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 		return known.(T)
 	}
 	result := compute()
+	if known, is := v.query.once[key]; is { // Another branch finished while compute waited.
+		return known.(T)
+	}
 	if v.query.once == nil {
 		v.query.once = map[any]any{}
 	}
@@ -146,11 +200,10 @@ func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 
 // answeredAsk returns the matching ask from an earlier attempt of the Step, or q if there is none.
 func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
-	body, err := q.Req.MarshalVT()
-	if err != nil {
-		panic(storageFault{err})
+	q.key = q.Method.Name + "\x00" + string(mustMarshal(q.Req))
+	if tx.reg.reportLoop != nil {
+		tx.query.trackAsk(q.key)
 	}
-	q.key = q.Method.Name + "\x00" + string(body)
 	if known := tx.answers[q.key]; known != nil {
 		return known
 	}
@@ -200,14 +253,15 @@ func (q *queryState) cache(of Ref, read *queryCache) {
 // Answer runs a Step's pending asks on the durable view. It sets Outcome.Err if they cannot be run.
 func (r *Registry) Answer(rows Reader, questions []*PendingAsk, env Env) (out Outcome) {
 	defer recoverQuery(&out)
-	var v *View
-	for _, q := range questions {
-		if v == nil {
-			v = r.query(rows, Ref{}, q.Caller, env.Policy)
-			v.now, v.query.Env = env.Now, env
-		}
-		said := v.ask(q.Req)
-		q.Answer(said.reply, said.err)
+	if len(questions) == 0 {
+		return Outcome{}
 	}
+	v := r.query(rows, Ref{}, questions[0].Caller, env.Policy)
+	v.now, v.query.Env = env.Now, env
+	Each(v, questions, func(q *PendingAsk) struct{} {
+		said := v.askAndWait(q.Req)
+		q.Answer(said.reply, said.err)
+		return struct{}{}
+	})
 	return Outcome{}
 }

@@ -29,7 +29,8 @@
 //	feature*                declaring handlers, hooks and kinds of entity
 //	tx, view*, table*       reading and writing rows
 //	log*                    events, read scopes, replay and positions
-//	ask, tell, timer        querying other entities, commanding them, and scheduling
+//	ask*, each              querying other entities, in batches if they are on other stores
+//	tell, timer             commanding other entities, and scheduling
 //	ref, ids, secret        addresses, id validation and keyed hashes
 //	error, limits, paging   client errors, shared policy keys and cursors
 //	rooms, timezone         room presence and quotas; time zones

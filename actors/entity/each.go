@@ -1,14 +1,29 @@
 package entity
 
+import (
+	"fmt"
+	"iter"
+	"runtime/debug"
+)
+
 // Each calls fn for every item, and returns the results in the order of items. The asks that the calls
-// make are sent in shared batches, so Each takes as many round trips as its slowest call.
+// make are sent in shared batches, so the number of round trips does not depend on the number of items.
+// On a single store, a query runs Each as a plain loop.
 //
 // The calls never run in parallel, but they may interleave at each ask. fn must therefore not depend on
-// the other calls. In a command, fn must not write rows, emit events or send tells.
-func Each[T, R any](v Viewer, items []T, fn func(T) R) []R {
+// the other calls. In a command, fn must not write rows, emit events, send tells or spend quotas.
+func Each[T, R any](viewer Viewer, items []T, fn func(T) R) []R {
 	results := make([]R, len(items))
-	for i, item := range items {
-		results[i] = fn(item)
+	switch v := viewer.view(); {
+	case len(items) == 0:
+	case v.tx != nil:
+		v.collectAsks(len(items), func(i int) { results[i] = fn(items[i]) })
+	case v.reg.stores != nil:
+		v.interleave(len(items), func(i int) { results[i] = fn(items[i]) })
+	default:
+		for i, item := range items {
+			results[i] = fn(item)
+		}
 	}
 	return results
 }
@@ -18,11 +33,142 @@ func Together(v Viewer, fns ...func()) {
 	Each(v, fns, func(fn func()) struct{} { fn(); return struct{}{} })
 }
 
-// AskOptional is like Ask, but returns nil if the other entity rejects the query, for example because the
-// caller may not see the item. A temporary failure aborts the whole call instead.
-func AskOptional[Resp Message](v Viewer, req Message) (reply Resp) {
-	if answer, err := Ask[Resp](v, req); err == nil {
-		return answer
+// Refill calls pass until it returns false, but at most the given number of times, and returns its last
+// result. Use it to fill a page whose items other entities can hide. If Refill returns true, reply with a
+// short page and a cursor.
+//
+// Refill is the only loop that may contain asks. Each pass counts toward the method's round trips, so
+// Refill panics unless passes is from 1 to MaxRoundTrips.
+func Refill(viewer Viewer, passes int, pass func() (more bool)) (more bool) {
+	if passes < 1 || passes > MaxRoundTrips {
+		panic(fmt.Sprintf("entity: Refill takes 1 to %d passes, not %d", MaxRoundTrips, passes))
 	}
-	return reply
+	v := viewer.view()
+	q := v.state()
+	outer := q.branch
+	var open askAbort
+	for more = true; more && passes > 0 && open == nil; passes-- {
+		q.branch.sites = nil
+		open = catchAsks(func() { more = pass() })
+		outer.asked = outer.asked || q.branch.sites != nil
+	}
+	q.branch = outer
+	v.checkLoop()
+	if open != nil {
+		panic(open)
+	}
+	return more
+}
+
+// A branch is the state of one sequential part of a call: the handler itself, or one call of Each's
+// function.
+type branch struct {
+	unlimited *View               // the view whose Unlimited is running, or nil
+	yield     func(struct{}) bool // suspends the branch's coroutine; nil outside Each
+
+	asked bool      // another entity was asked since the last checkLoop
+	sites []askSite // call stacks that have asked; see checkLoop
+}
+
+// collectAsks runs the n branches of a command. If any lack answers, it aborts the Step with the asks of
+// all branches.
+func (v *View) collectAsks(n int, run func(i int)) {
+	q := v.state()
+	outer := q.branch
+	var open askAbort
+	keys := map[string]bool{}
+	for i := range n {
+		q.branch = branch{unlimited: outer.unlimited}
+		for _, ask := range catchAsks(func() { run(i) }) {
+			if !keys[ask.key] {
+				keys[ask.key], open = true, append(open, ask)
+			} else if !ask.unlimited {
+				q.asks++ // Once there is an answer, the feature's cache may avoid the duplicate.
+			}
+		}
+		outer.asked = outer.asked || q.branch.sites != nil
+	}
+	q.branch = outer
+	v.checkLoop()
+	if open != nil {
+		panic(open)
+	}
+}
+
+// catchAsks calls run, and returns the unanswered asks that aborted it, if any.
+func catchAsks(run func()) (open askAbort) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case askAbort:
+			open = p
+		default:
+			panic(p)
+		}
+	}()
+	run()
+	return nil
+}
+
+// interleave runs the n branches of a query as coroutines. When all of them wait for answers, it waits
+// too, so nested calls of Each share their batches. A panic in one branch stops the others.
+func (v *View) interleave(n int, run func(i int)) {
+	q := v.query
+	outer := q.branch
+	defer func() { q.branch = outer }()
+	var waiting []func() (struct{}, bool)
+	for i := range n {
+		resume, stop := iter.Pull(func(yield func(struct{}) bool) {
+			defer recoverBranch()
+			q.branch = branch{unlimited: outer.unlimited, yield: yield}
+			run(i)
+		})
+		if _, waits := resume(); waits {
+			defer stop()
+			waiting = append(waiting, resume)
+		}
+	}
+	q.branch = outer
+	q.branch.asked = len(waiting) > 0
+	v.checkLoop()
+	outer = q.branch
+	for len(waiting) > 0 {
+		q.branch = outer
+		v.await()
+		unfinished := waiting[:0]
+		for _, resume := range waiting {
+			if _, waits := resume(); waits {
+				unfinished = append(unfinished, resume)
+			}
+		}
+		waiting = unfinished
+	}
+}
+
+// await returns when all queued asks have their answers.
+func (v *View) await() {
+	current := v.query.branch
+	if current.yield == nil {
+		v.sendBatches()
+		return
+	}
+	if !current.yield(struct{}{}) {
+		panic(branchStopped{})
+	}
+	v.query.branch = current
+}
+
+// branchStopped is the panic value that unwinds a waiting branch after its call has failed.
+type branchStopped struct{}
+
+// recoverBranch ends a stopped branch. It adds the stack to the panic of a bug, because the stack is lost
+// when the panic leaves the coroutine.
+func recoverBranch() {
+	switch p := recover().(type) {
+	case nil, branchStopped:
+	case storageFault, queryAbort, limitExceeded:
+		panic(p)
+	default:
+		panic(fmt.Sprintf("%v\n%s", p, debug.Stack()))
+	}
 }

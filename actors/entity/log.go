@@ -572,6 +572,8 @@ func recovered(p any, page Page) Page {
 	switch p := p.(type) {
 	case nil:
 		return page
+	case queryAbort:
+		return Page{Err: p.Error}
 	case limitExceeded:
 		return Page{Err: errRequestTooExpensive}
 	case storageFault:

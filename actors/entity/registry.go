@@ -34,7 +34,9 @@ type Registry struct {
 	defined     map[any]definition   // by definitionKey
 	consumers   map[string]*Consumer // by name
 	secret      Secret
-	Mutant      mutant.Switch // query mutant for tests; set before the first call
+	stores      Stores             // nil if one store has all shards
+	reportLoop  func(stack string) // nil outside tests
+	Mutant      mutant.Switch      // query mutant for tests; set before the first call
 }
 
 // WithSecret returns a copy of r that uses a store's secret.

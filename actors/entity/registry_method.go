@@ -33,6 +33,8 @@ type Method struct {
 	AsUser        pb.Op_Scope   // scope that a server key needs to call it as a user
 	AsTenant      pb.Op_Scope   // scope needed to call it as the tenant; 0 if not allowed
 
+	ExtraRoundTrips bool // limited by MaxExtraRoundTrips instead of MaxRoundTrips
+
 	before  []func(*Tx, proto.Message) error
 	command func(*Tx, proto.Message) (proto.Message, error)
 	query   func(*View, proto.Message) (proto.Message, error)
@@ -92,7 +94,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	return &Method{
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
-		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
+		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(), ExtraRoundTrips: op.GetExtraRoundTrips(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
 		creates:       op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),

@@ -101,6 +101,8 @@ func (m *Memory) recoverStep(step func() Outcome) (out Outcome) {
 		case storageFault:
 			out = Outcome{Err: Public(p.error), Fault: p.error}
 			m.DropCache()
+		case queryAbort:
+			out = Outcome{Err: p.Error}
 		case askAbort:
 			out = Outcome{Asks: p}
 		case limitExceeded:

@@ -1,7 +1,6 @@
 package entity
 
 import (
-	"math"
 	"time"
 
 	"kith/actors/policy"
@@ -78,6 +77,18 @@ type queryState struct {
 	rows int                 // rows read since the last Watchdog check
 	read map[Ref]*queryCache // cached rows of other entities
 	once map[any]any         // results memoized by Once
+
+	branch  branch          // the running branch
+	queue   *askQueue       // asks that wait for the next round trip, or nil
+	tracked map[string]bool // see trackAsk
+}
+
+// state returns v.query. It is allocated lazily, because most commands never ask.
+func (v *View) state() *queryState {
+	if v.query == nil {
+		v.query = &queryState{asks: QueryAsks.Of(v.policy)}
+	}
+	return v.query
 }
 
 // Online reports whether the user of this entity is connected now.
@@ -140,20 +151,23 @@ type limitExceeded struct{ what string }
 
 // Unlimited runs part of a query without the policy's read and ask limits, so read must limit its own
 // work. Use it where hitting a limit would leak information. The rows still count toward the caller's
-// budget.
+// budget. Inside Each, it affects only the calling branch.
 func (v *View) Unlimited(read func()) {
-	rows, asks := v.budget, v.query.asks
-	v.budget, v.query.asks = math.MaxInt, math.MaxInt
+	b := &v.state().branch
+	defer func(outer *View) { b.unlimited = outer }(b.unlimited)
+	b.unlimited = v
 	read()
-	v.budget, v.query.asks = rows, asks
 }
 
 // charge counts rows read against the policy.
 func (v *View) charge(n int) {
-	if v.budget -= n; v.budget < 0 {
-		panic(limitExceeded{"rows read"})
+	q := v.query
+	if q == nil || q.branch.unlimited != v {
+		if v.budget -= n; v.budget < 0 {
+			panic(limitExceeded{"rows read"})
+		}
 	}
-	if q := v.query; q != nil && q.Watchdog != nil {
+	if q != nil && q.Watchdog != nil {
 		q.countRows(n)
 	}
 }
@@ -162,7 +176,7 @@ func (v *View) charge(n int) {
 // first check.
 const watchdogIntervalRows = 512
 
-// queryAbort is the panic value of a query that the watchdog stops.
+// queryAbort is the panic value of a call that the watchdog or a temporary failure stops.
 type queryAbort struct{ *Error }
 
 func (q *queryState) countRows(rows int) {

@@ -30,6 +30,19 @@ func NewServer(t *testing.T, reg *entity.Registry) *Server {
 	return &Server{Server: sim.NewServer(reg), T: t, Registry: reg}
 }
 
+// NewShardedServer is like NewServer, but uses four stores. Reading a row of another store, asking in a
+// loop or taking too many round trips fails the test. Traffic returns the round trips of the last call.
+func NewShardedServer(t *testing.T, reg *entity.Registry) *Server {
+	seen := map[string]bool{}
+	report := func(violation string) {
+		if !seen[violation] {
+			seen[violation] = true
+			t.Error(violation)
+		}
+	}
+	return &Server{Server: sim.NewShardedServer(reg, report), T: t, Registry: reg}
+}
+
 // Try makes a call with a new request ID, and returns its reply or its error.
 func (s *Server) Try(c entity.Caller, method string, req proto.Message) (proto.Message, *entity.Error) {
 	s.T.Helper()

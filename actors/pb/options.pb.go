@@ -445,9 +445,12 @@ type Op struct {
 	Yields bool `protobuf:"varint,20,opt,name=yields,proto3" json:"yields,omitempty"`
 	// The query runs as the user types. Such queries share a separate rate limit, so that they do not block
 	// other reads.
-	Searches      bool `protobuf:"varint,21,opt,name=searches,proto3" json:"searches,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Searches bool `protobuf:"varint,21,opt,name=searches,proto3" json:"searches,omitempty"`
+	// The method may take 12 sequential round trips between stores instead of 6. It is meant for feeds and
+	// searches, which merge the pages of many entities.
+	ExtraRoundTrips bool `protobuf:"varint,22,opt,name=extra_round_trips,json=extraRoundTrips,proto3" json:"extra_round_trips,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Op) Reset() {
@@ -623,6 +626,13 @@ func (x *Op) GetYields() bool {
 func (x *Op) GetSearches() bool {
 	if x != nil {
 		return x.Searches
+	}
+	return false
+}
+
+func (x *Op) GetExtraRoundTrips() bool {
+	if x != nil {
+		return x.ExtraRoundTrips
 	}
 	return false
 }
@@ -961,7 +971,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xb1\x05\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdd\x05\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -984,7 +994,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x06thread\x18\x12 \x01(\bR\x06thread\x12%\n" +
 	"\x0eusername_field\x18\x13 \x01(\tR\rusernameField\x12\x16\n" +
 	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
-	"\bsearches\x18\x15 \x01(\bR\bsearches\"e\n" +
+	"\bsearches\x18\x15 \x01(\bR\bsearches\x12*\n" +
+	"\x11extra_round_trips\x18\x16 \x01(\bR\x0fextraRoundTrips\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +

@@ -173,6 +173,239 @@ func (x *PeerCall) GetRequest() []byte {
 	return nil
 }
 
+// PeerAsks is a batch of queries for one store. See actors/entity/ask_batch.go.
+type PeerAsks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Asks          []*PeerAsk             `protobuf:"bytes,1,rep,name=asks,proto3" json:"asks,omitempty"`
+	Budget        uint32                 `protobuf:"varint,2,opt,name=budget,proto3" json:"budget,omitempty"` // The number of nested asks that the queries may make in total.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerAsks) Reset() {
+	*x = PeerAsks{}
+	mi := &file_actors_pb_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerAsks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerAsks) ProtoMessage() {}
+
+func (x *PeerAsks) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerAsks.ProtoReflect.Descriptor instead.
+func (*PeerAsks) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PeerAsks) GetAsks() []*PeerAsk {
+	if x != nil {
+		return x.Asks
+	}
+	return nil
+}
+
+func (x *PeerAsks) GetBudget() uint32 {
+	if x != nil {
+		return x.Budget
+	}
+	return 0
+}
+
+type PeerAsk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`            // An encoded PeerCall.
+	Unlimited     bool                   `protobuf:"varint,2,opt,name=unlimited,proto3" json:"unlimited,omitempty"` // The query's nested asks do not count toward the budget.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerAsk) Reset() {
+	*x = PeerAsk{}
+	mi := &file_actors_pb_peer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerAsk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerAsk) ProtoMessage() {}
+
+func (x *PeerAsk) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerAsk.ProtoReflect.Descriptor instead.
+func (*PeerAsk) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PeerAsk) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *PeerAsk) GetUnlimited() bool {
+	if x != nil {
+		return x.Unlimited
+	}
+	return false
+}
+
+type PeerAnswers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Answers       []*PeerAnswer          `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`                                  // In the order of the asks.
+	Spent         uint32                 `protobuf:"varint,2,opt,name=spent,proto3" json:"spent,omitempty"`                                     // The part of the budget that was used.
+	Failure       *ErrorInfo             `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`                                  // If set, there are no answers, and the whole call fails.
+	ExceededLimit string                 `protobuf:"bytes,4,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"` // The limit that caused the failure, if any.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerAnswers) Reset() {
+	*x = PeerAnswers{}
+	mi := &file_actors_pb_peer_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerAnswers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerAnswers) ProtoMessage() {}
+
+func (x *PeerAnswers) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerAnswers.ProtoReflect.Descriptor instead.
+func (*PeerAnswers) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PeerAnswers) GetAnswers() []*PeerAnswer {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
+func (x *PeerAnswers) GetSpent() uint32 {
+	if x != nil {
+		return x.Spent
+	}
+	return 0
+}
+
+func (x *PeerAnswers) GetFailure() *ErrorInfo {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *PeerAnswers) GetExceededLimit() string {
+	if x != nil {
+		return x.ExceededLimit
+	}
+	return ""
+}
+
+type PeerAnswer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reply         []byte                 `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
+	Error         *ErrorInfo             `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	NilReply      bool                   `protobuf:"varint,3,opt,name=nil_reply,json=nilReply,proto3" json:"nil_reply,omitempty"` // The handler returned nil rather than an empty reply.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerAnswer) Reset() {
+	*x = PeerAnswer{}
+	mi := &file_actors_pb_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerAnswer) ProtoMessage() {}
+
+func (x *PeerAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerAnswer.ProtoReflect.Descriptor instead.
+func (*PeerAnswer) Descriptor() ([]byte, []int) {
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PeerAnswer) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+func (x *PeerAnswer) GetError() *ErrorInfo {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *PeerAnswer) GetNilReply() bool {
+	if x != nil {
+		return x.NilReply
+	}
+	return false
+}
+
 type PeerEvent struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Of         *PeerRef               `protobuf:"bytes,1,opt,name=of,proto3" json:"of,omitempty"`
@@ -200,7 +433,7 @@ type PeerEvent struct {
 
 func (x *PeerEvent) Reset() {
 	*x = PeerEvent{}
-	mi := &file_actors_pb_peer_proto_msgTypes[2]
+	mi := &file_actors_pb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -212,7 +445,7 @@ func (x *PeerEvent) String() string {
 func (*PeerEvent) ProtoMessage() {}
 
 func (x *PeerEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[2]
+	mi := &file_actors_pb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -225,7 +458,7 @@ func (x *PeerEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerEvent.ProtoReflect.Descriptor instead.
 func (*PeerEvent) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{2}
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PeerEvent) GetOf() *PeerRef {
@@ -370,7 +603,7 @@ type PeerEntry struct {
 
 func (x *PeerEntry) Reset() {
 	*x = PeerEntry{}
-	mi := &file_actors_pb_peer_proto_msgTypes[3]
+	mi := &file_actors_pb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +615,7 @@ func (x *PeerEntry) String() string {
 func (*PeerEntry) ProtoMessage() {}
 
 func (x *PeerEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[3]
+	mi := &file_actors_pb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +628,7 @@ func (x *PeerEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerEntry.ProtoReflect.Descriptor instead.
 func (*PeerEntry) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{3}
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PeerEntry) GetWrites() []byte {
@@ -465,7 +698,7 @@ type PeerOutcome struct {
 
 func (x *PeerOutcome) Reset() {
 	*x = PeerOutcome{}
-	mi := &file_actors_pb_peer_proto_msgTypes[4]
+	mi := &file_actors_pb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -477,7 +710,7 @@ func (x *PeerOutcome) String() string {
 func (*PeerOutcome) ProtoMessage() {}
 
 func (x *PeerOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[4]
+	mi := &file_actors_pb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -490,7 +723,7 @@ func (x *PeerOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerOutcome.ProtoReflect.Descriptor instead.
 func (*PeerOutcome) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{4}
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PeerOutcome) GetRouter() uint64 {
@@ -563,7 +796,7 @@ type PeerMessage struct {
 
 func (x *PeerMessage) Reset() {
 	*x = PeerMessage{}
-	mi := &file_actors_pb_peer_proto_msgTypes[5]
+	mi := &file_actors_pb_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +808,7 @@ func (x *PeerMessage) String() string {
 func (*PeerMessage) ProtoMessage() {}
 
 func (x *PeerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[5]
+	mi := &file_actors_pb_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +821,7 @@ func (x *PeerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerMessage.ProtoReflect.Descriptor instead.
 func (*PeerMessage) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{5}
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PeerMessage) GetHeartbeat() []byte {
@@ -639,7 +872,7 @@ type PeerPresence struct {
 
 func (x *PeerPresence) Reset() {
 	*x = PeerPresence{}
-	mi := &file_actors_pb_peer_proto_msgTypes[6]
+	mi := &file_actors_pb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +884,7 @@ func (x *PeerPresence) String() string {
 func (*PeerPresence) ProtoMessage() {}
 
 func (x *PeerPresence) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_peer_proto_msgTypes[6]
+	mi := &file_actors_pb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +897,7 @@ func (x *PeerPresence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerPresence.ProtoReflect.Descriptor instead.
 func (*PeerPresence) Descriptor() ([]byte, []int) {
-	return file_actors_pb_peer_proto_rawDescGZIP(), []int{6}
+	return file_actors_pb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PeerPresence) GetTenant() uint32 {
@@ -713,7 +946,23 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\x06device\x18\x05 \x01(\tR\x06device\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
-	"\arequest\x18\a \x01(\fR\arequest\"\xc2\x03\n" +
+	"\arequest\x18\a \x01(\fR\arequest\"H\n" +
+	"\bPeerAsks\x12$\n" +
+	"\x04asks\x18\x01 \x03(\v2\x10.kith.v1.PeerAskR\x04asks\x12\x16\n" +
+	"\x06budget\x18\x02 \x01(\rR\x06budget\";\n" +
+	"\aPeerAsk\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1c\n" +
+	"\tunlimited\x18\x02 \x01(\bR\tunlimited\"\xa7\x01\n" +
+	"\vPeerAnswers\x12-\n" +
+	"\aanswers\x18\x01 \x03(\v2\x13.kith.v1.PeerAnswerR\aanswers\x12\x14\n" +
+	"\x05spent\x18\x02 \x01(\rR\x05spent\x12,\n" +
+	"\afailure\x18\x03 \x01(\v2\x12.kith.v1.ErrorInfoR\afailure\x12%\n" +
+	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\"i\n" +
+	"\n" +
+	"PeerAnswer\x12\x14\n" +
+	"\x05reply\x18\x01 \x01(\fR\x05reply\x12(\n" +
+	"\x05error\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\x05error\x12\x1b\n" +
+	"\tnil_reply\x18\x03 \x01(\bR\bnilReply\"\xc2\x03\n" +
 	"\tPeerEvent\x12 \n" +
 	"\x02of\x18\x01 \x01(\v2\x10.kith.v1.PeerRefR\x02of\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x10\n" +
@@ -778,32 +1027,40 @@ func file_actors_pb_peer_proto_rawDescGZIP() []byte {
 	return file_actors_pb_peer_proto_rawDescData
 }
 
-var file_actors_pb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_actors_pb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_actors_pb_peer_proto_goTypes = []any{
 	(*PeerRef)(nil),      // 0: kith.v1.PeerRef
 	(*PeerCall)(nil),     // 1: kith.v1.PeerCall
-	(*PeerEvent)(nil),    // 2: kith.v1.PeerEvent
-	(*PeerEntry)(nil),    // 3: kith.v1.PeerEntry
-	(*PeerOutcome)(nil),  // 4: kith.v1.PeerOutcome
-	(*PeerMessage)(nil),  // 5: kith.v1.PeerMessage
-	(*PeerPresence)(nil), // 6: kith.v1.PeerPresence
-	(Kind)(0),            // 7: kith.v1.Kind
-	(Class)(0),           // 8: kith.v1.Class
-	(*ErrorInfo)(nil),    // 9: kith.v1.ErrorInfo
+	(*PeerAsks)(nil),     // 2: kith.v1.PeerAsks
+	(*PeerAsk)(nil),      // 3: kith.v1.PeerAsk
+	(*PeerAnswers)(nil),  // 4: kith.v1.PeerAnswers
+	(*PeerAnswer)(nil),   // 5: kith.v1.PeerAnswer
+	(*PeerEvent)(nil),    // 6: kith.v1.PeerEvent
+	(*PeerEntry)(nil),    // 7: kith.v1.PeerEntry
+	(*PeerOutcome)(nil),  // 8: kith.v1.PeerOutcome
+	(*PeerMessage)(nil),  // 9: kith.v1.PeerMessage
+	(*PeerPresence)(nil), // 10: kith.v1.PeerPresence
+	(Kind)(0),            // 11: kith.v1.Kind
+	(*ErrorInfo)(nil),    // 12: kith.v1.ErrorInfo
+	(Class)(0),           // 13: kith.v1.Class
 }
 var file_actors_pb_peer_proto_depIdxs = []int32{
-	7, // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
-	0, // 1: kith.v1.PeerCall.to:type_name -> kith.v1.PeerRef
-	0, // 2: kith.v1.PeerEvent.of:type_name -> kith.v1.PeerRef
-	8, // 3: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
-	4, // 4: kith.v1.PeerEntry.outcomes:type_name -> kith.v1.PeerOutcome
-	9, // 5: kith.v1.PeerOutcome.error:type_name -> kith.v1.ErrorInfo
-	6, // 6: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	11, // 0: kith.v1.PeerRef.kind:type_name -> kith.v1.Kind
+	0,  // 1: kith.v1.PeerCall.to:type_name -> kith.v1.PeerRef
+	3,  // 2: kith.v1.PeerAsks.asks:type_name -> kith.v1.PeerAsk
+	5,  // 3: kith.v1.PeerAnswers.answers:type_name -> kith.v1.PeerAnswer
+	12, // 4: kith.v1.PeerAnswers.failure:type_name -> kith.v1.ErrorInfo
+	12, // 5: kith.v1.PeerAnswer.error:type_name -> kith.v1.ErrorInfo
+	0,  // 6: kith.v1.PeerEvent.of:type_name -> kith.v1.PeerRef
+	13, // 7: kith.v1.PeerEvent.class:type_name -> kith.v1.Class
+	8,  // 8: kith.v1.PeerEntry.outcomes:type_name -> kith.v1.PeerOutcome
+	12, // 9: kith.v1.PeerOutcome.error:type_name -> kith.v1.ErrorInfo
+	10, // 10: kith.v1.PeerMessage.moves:type_name -> kith.v1.PeerPresence
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_peer_proto_init() }
@@ -819,7 +1076,7 @@ func file_actors_pb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_peer_proto_rawDesc), len(file_actors_pb_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -66,7 +66,8 @@ import (
 //	inside ann bob             sets the occupants of every room
 //	outside Webhooks.Check     sets an external service's reply, given on the next lines
 //
-// Each command runs twice, with a warm and a cold cache, and the outcomes must match.
+// Each command runs twice, with a warm and a cold cache, and the outcomes must match. The script then
+// runs again on four stores, where it must give the same output and pass the checks of [NewShardedServer].
 func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 	reg, err := entity.New(features...)
 	if err != nil {
@@ -77,32 +78,44 @@ func RunScripts(t *testing.T, glob string, features ...entity.Feature) {
 		t.Fatalf("no scripts match %s", glob)
 	}
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			s := NewServer(reg)
-			t.Cleanup(func() {
-				if t.Failed() {
-					t.Log("if the new output is correct, accept it with: go test ./test/features -run TestScripts -rewrite")
-				}
-			})
-			datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
-				answer, err := s.do(d)
-				if err != nil {
-					d.Fatalf(t, "%v", err)
-				}
-				return answer
-			})
-			if err := checkOrphanedRows(reg, s.rows); err != nil {
-				t.Error(err)
-			}
-		})
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) { runScript(t, reg, file) })
 	}
 }
 
-// Server runs calls sequentially on a Model. Every write is immediately durable.
+func runScript(t *testing.T, reg *entity.Registry, file string) {
+	s := NewServer(reg)
+	var directives []datadriven.TestData
+	finished := false
+	t.Cleanup(func() {
+		if !finished {
+			t.Log("if the new output is correct, accept it with: go test ./test/features -run TestScripts -rewrite")
+		}
+	})
+	datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
+		answer, err := s.do(d)
+		if err != nil {
+			d.Fatalf(t, "%v", err)
+		}
+		directives = append(directives, datadriven.TestData{Pos: d.Pos, Cmd: d.Cmd, CmdArgs: d.CmdArgs, Input: d.Input, Expected: answer})
+		return answer
+	})
+	finished = true
+	if err := checkOrphanedRows(reg, s.Rows()); err != nil {
+		t.Error(err)
+	}
+	t.Run("four_stores", func(t *testing.T) {
+		for _, violation := range runSharded(reg, directives) {
+			t.Error(violation)
+		}
+	})
+}
+
+// Server runs calls sequentially on one or more Models. Every write is immediately durable.
 type Server struct {
 	reg             *entity.Registry
-	rows            *Model
-	revision        uint64
+	stores          []*store
+	network         network
+	traffic         Traffic // of the last call
 	memories        map[entity.Ref]*entity.Memory
 	tells           []*entity.Tell // not delivered yet
 	answers         entity.Answers // replies to the queries of the current step
@@ -130,6 +143,9 @@ type Server struct {
 	// QueryRows, if set, replaces Rows for queries. While it is set, a tell rejected as overloaded blocks
 	// the queue and is retried after the next call.
 	QueryRows entity.Reader
+	// Unreachable, if set, selects the stores of a sharded Server that do not answer asks. Tells are then
+	// retried as for QueryRows.
+	Unreachable func(store int) bool
 }
 
 // scriptEpoch is the start time of every script. Times in the output are relative to it.
@@ -147,22 +163,27 @@ func NewServer(reg *entity.Registry) *Server {
 	if !ok {
 		panic("sim: there is no profile dev")
 	}
-	return &Server{
-		reg: reg, rows: NewModel(), memories: map[entity.Ref]*entity.Memory{},
+	s := &Server{
+		reg: reg, memories: map[entity.Ref]*entity.Memory{},
 		externalReplies: map[*entity.Method]proto.Message{}, now: scriptEpoch, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
 		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: scriptEpoch},
 	}
+	s.network.server = s
+	s.stores = []*store{{network: &s.network, rows: NewModel(), to: entity.Shards, lastWrites: map[entity.Ref]uint64{}}}
+	return s
 }
 
 // Now returns the server's simulated time.
 func (s *Server) Now() time.Time { return s.now }
 
-// Rows returns the stored rows.
-func (s *Server) Rows() *Model { return s.rows }
-
 // WithView calls look with a View of the caller's user entity.
 func (s *Server) WithView(who entity.Caller, look func(v *entity.View)) entity.Outcome {
-	return s.reg.WithView(s.rows, who, s.env(), look)
+	st := s.storeOf(who.Ref().Shard())
+	s.network.begin("WithView")
+	out := s.reg.WithView(st, who, s.queryEnv(st), look)
+	s.network.end()
+	s.traffic = s.network.traffic
+	return out
 }
 
 // do runs one directive of a script.
@@ -188,7 +209,7 @@ func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 		s.tenant = entity.Tenant(n)
 		return "", err
 	case d.Cmd == "sweep":
-		out, failed := s.step(s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.env()) })
+		out, failed := s.step("sweep", s.caller(d.CmdArgs[0].Key).Ref(), func(m *entity.Memory) entity.Outcome { return m.Sweep(s.reg, s.env()) })
 		s.tells = append(s.tells, out.Tells...)
 		err = errors.Join(failed, s.deliver(), s.fireTimers())
 	case d.Cmd == "inside":
@@ -221,13 +242,13 @@ func (s *Server) Advance(by time.Duration) error {
 func (s *Server) RerunTimers() (err error) {
 	var all []entity.DueTimer
 	for shard := range uint16(entity.Shards) {
-		err = errors.Join(err, entity.TimersAfter(s.Rows(), shard, nil, func(d entity.DueTimer) bool {
+		err = errors.Join(err, entity.TimersAfter(s.storeOf(shard), shard, nil, func(d entity.DueTimer) bool {
 			all = append(all, d)
 			return true
 		}))
 	}
 	for _, d := range all {
-		out, failed := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
+		out, failed := s.step(cmp.Or(d.Method(), "sweep"), d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
 		s.tells = append(s.tells, out.Tells...)
 		err = errors.Join(err, failed, s.deliver())
 	}
@@ -251,7 +272,7 @@ func (s *Server) fireTimers() error {
 			return fmt.Errorf("a timer of %s is still stored after it has fired", d.Method())
 		}
 		last = d
-		out, err := s.step(d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
+		out, err := s.step(cmp.Or(d.Method(), "sweep"), d.Ref, func(m *entity.Memory) entity.Outcome { return m.Fire(s.reg, &d, s.env()) })
 		if err != nil {
 			return err
 		}
@@ -270,7 +291,7 @@ func (s *Server) fireTimers() error {
 // due returns the earliest timer that is due.
 func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 	for shard := range uint16(entity.Shards) {
-		_, err = entity.DueTimers(s.rows, shard, s.now, func(d entity.DueTimer) bool {
+		_, err = entity.DueTimers(s.storeOf(shard), shard, s.now, func(d entity.DueTimer) bool {
 			if !ok || d.At < first.At {
 				first, ok = d, true
 			}
@@ -495,14 +516,20 @@ func (s *Server) Call(c *entity.Call) (entity.Outcome, error) {
 // run runs a call and makes it durable.
 func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
 	s.now = s.now.Add(callDuration)
+	defer func() { s.traffic = s.network.traffic }()
 	if c.Method.ReadOnly() {
-		return s.reg.Query(s.queryRows(), c, s.env()), nil
+		st := s.storeOf(c.To.Shard())
+		s.network.begin(c.Method.Name)
+		defer s.network.end()
+		return s.reg.Query(s.queryRows(st), c, s.queryEnv(st)), nil
 	}
-	return s.step(c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.env()) })
+	return s.step(c.Method.Name, c.To, func(m *entity.Memory) entity.Outcome { return m.Step(s.reg, c, s.env()) })
 }
 
 // step runs a Step to completion, answering its asks and rerunning it as needed.
-func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
+func (s *Server) step(method string, ref entity.Ref, step func(*entity.Memory) entity.Outcome) (entity.Outcome, error) {
+	s.network.begin(method)
+	defer s.network.end()
 	s.answers = entity.Answers{}
 	for {
 		out, err := s.stepOnce(ref, step)
@@ -510,7 +537,7 @@ func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 			return out, err
 		}
 		s.print.asks(out.Asks)
-		if refused := s.answer(out.Asks); refused.Err != nil {
+		if refused := s.answer(s.storeOf(ref.Shard()), out.Asks); refused.Err != nil {
 			return refused, nil
 		}
 		s.answers.Add(out.Asks)
@@ -518,7 +545,7 @@ func (s *Server) step(ref entity.Ref, step func(*entity.Memory) entity.Outcome) 
 }
 
 // answer resolves a Step's asks. An external ask fails unless the script has defined its reply.
-func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
+func (s *Server) answer(st *store, questions []*entity.PendingAsk) entity.Outcome {
 	var inside []*entity.PendingAsk
 	for _, q := range questions {
 		if reply := s.externalReplies[q.Method]; reply != nil {
@@ -529,10 +556,10 @@ func (s *Server) answer(questions []*entity.PendingAsk) entity.Outcome {
 			inside = append(inside, q)
 		}
 	}
-	return s.reg.Answer(s.queryRows(), inside, s.env())
+	return s.reg.Answer(s.queryRows(st), inside, s.queryEnv(st))
 }
 
-func (s *Server) queryRows() entity.Reader { return cmp.Or[entity.Reader](s.QueryRows, s.rows) }
+func (s *Server) queryRows(st *store) entity.Reader { return cmp.Or[entity.Reader](s.QueryRows, st) }
 
 // stepOnce runs a Step with a warm and a cold cache, checks that the outcomes match, and commits the warm
 // run's writes.
@@ -553,7 +580,10 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 	if err := warm.CheckFrozen(); err != nil {
 		return out, err
 	}
-	s.commit(out.Writes)
+	st := s.storeOf(ref.Shard())
+	if s.commit(st, out.Writes); len(out.Writes) > 0 {
+		st.lastWrites[ref] = st.revision
+	}
 	warm.MarkDurable(out.Version)
 	for _, e := range slices.Concat(out.Events, out.Signals) {
 		if s.OnEvent != nil {
@@ -564,7 +594,7 @@ func (s *Server) stepOnce(ref entity.Ref, step func(*entity.Memory) entity.Outco
 }
 
 func (s *Server) memory(ref entity.Ref) *entity.Memory {
-	m := entity.NewMemory(ref, func() (entity.Reader, func()) { return s.rows, func() {} })
+	m := entity.NewMemory(ref, func() (entity.Reader, func()) { return s.storeOf(ref.Shard()), func() {} })
 	m.Mutant = s.Mutant
 	return m
 }
@@ -583,33 +613,24 @@ func sameRows(a, b []entity.Write) bool {
 	return bytes.Equal(rows(a), rows(b))
 }
 
-// commit stamps the writes with the next revision and stores them.
-func (s *Server) commit(writes []entity.Write) {
-	s.revision++
-	for i := range writes {
-		writes[i].SetRevision(s.revision)
-	}
-	s.rows.Commit(append(slices.Clone(writes), entity.RevisionRow(s.revision, entity.CommitMeta{At: s.now})))
-}
-
 // deliver delivers tells until there are none left, and prints their outcomes.
 func (s *Server) deliver() error {
 	for len(s.tells) > 0 {
 		t := s.tells[0]
 		s.tells = s.tells[1:]
 		s.print.tell(t)
-		out, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Receive(s.reg, t, s.env()) })
+		out, err := s.step(t.Method(), t.Call.To, func(m *entity.Memory) entity.Outcome { return m.Receive(s.reg, t, s.env()) })
 		if err != nil {
 			return err
 		}
-		if s.QueryRows != nil && out.Err != nil && out.Err.Code == entity.Overloaded {
+		if (s.QueryRows != nil || s.Unreachable != nil) && out.Err != nil && out.Err.Code == entity.Overloaded {
 			s.tells = slices.Insert(s.tells, 0, t)
 			return nil
 		}
 		s.tells = append(s.tells, out.Tells...)
 		s.print.tellOutcome(out)
-		s.commit(t.Done())
-		if _, err := s.step(t.Call.To, func(m *entity.Memory) entity.Outcome { return m.DeleteInboxRow(s.reg, t, s.env()) }); err != nil {
+		s.commit(s.storeOf(t.From.Shard()), t.Done())
+		if _, err := s.step(t.Method(), t.Call.To, func(m *entity.Memory) entity.Outcome { return m.DeleteInboxRow(s.reg, t, s.env()) }); err != nil {
 			return err
 		}
 	}
@@ -641,12 +662,17 @@ func (s *Server) replay(d *datadriven.TestData) error {
 		}
 		after = n
 	}
-	position := s.reg.Position(s.rows, ref, viewer, s.policy, 1)
+	st := s.storeOf(ref.Shard())
+	s.network.begin("subscribe")
+	position := s.reg.Position(st, ref, viewer, s.policy, 1)
+	s.network.end()
 	if position.Err != nil {
 		s.print.outcome(entity.Outcome{Err: position.Err})
 		return nil
 	}
-	page := s.reg.Replay(s.rows, ref, viewer, s.policy, after, replayLimit)
+	s.network.begin("replay")
+	page := s.reg.Replay(st, ref, viewer, s.policy, after, replayLimit)
+	s.network.end()
 	if page.Err != nil {
 		s.print.outcome(entity.Outcome{Err: page.Err})
 		return nil

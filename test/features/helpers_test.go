@@ -51,6 +51,10 @@ func newServer(t *testing.T) *server {
 	return &server{featuretest.NewServer(t, reg)}
 }
 
+func newShardedServer(t *testing.T) *server {
+	return &server{featuretest.NewShardedServer(t, newServer(t).Registry)}
+}
+
 func caller(tenant entity.Tenant, user string) entity.Caller {
 	return entity.UserCaller(tenant, user, "phone")
 }

@@ -1,0 +1,192 @@
+package entity
+
+import (
+	"fmt"
+	"slices"
+
+	"kith/actors/pb"
+)
+
+// Stores connects stores that each own a contiguous range of shards.
+type Stores interface {
+	// StoreOf returns the number of the store that owns a shard.
+	StoreOf(shard uint16) int
+
+	// Exchange makes one round trip. It passes each batch's Request to Registry.AnswerBatch on the batch's
+	// store, which may be the caller's own, and sets its Reply. It returns an error if any store does not
+	// answer in time. A store must keep answering batches while its own queries wait in Exchange.
+	Exchange(batches []*Batch) error
+}
+
+// A Batch holds the asks that one call sends to one store in a round trip.
+type Batch struct {
+	Store   int
+	Tenant  Tenant
+	Request []byte // an encoded pb.PeerAsks
+	Reply   []byte // an encoded pb.PeerAnswers
+
+	asks [][]*PendingAsk // identical asks are grouped, and sent once
+}
+
+// WithStores returns a copy of r whose queries reach all other entities through stores. Entities on the
+// same store are no exception, so a call's behavior does not depend on where they are.
+func (r *Registry) WithStores(stores Stores) *Registry {
+	connected := *r
+	connected.stores = stores
+	return &connected
+}
+
+// AnswerBatch runs the asks in a Batch's Request on the durable view, and returns its Reply. env belongs to
+// the answering store. Nested asks share their batches. The outcome is only for the server's log, because
+// the reply reports any failure to the sender.
+func (r *Registry) AnswerBatch(rows Reader, request []byte, env Env) (reply []byte, out Outcome) {
+	answers, out := r.answerBatch(rows, request, env)
+	if out.Err != nil {
+		answers = &pb.PeerAnswers{Failure: out.Err.Proto(), ExceededLimit: out.ExceededLimit}
+	}
+	return mustMarshal(answers), out
+}
+
+func (r *Registry) answerBatch(rows Reader, request []byte, env Env) (answers *pb.PeerAnswers, out Outcome) {
+	defer recoverQuery(&out)
+	var batch pb.PeerAsks
+	mustUnmarshal(request, &batch)
+	v := r.query(rows, Ref{}, Caller{}, env.Policy)
+	v.now, v.query.Env, v.query.asks = env.Now, env, int(batch.Budget)
+	answers = &pb.PeerAnswers{Answers: Each(v, batch.Asks, v.answerPeer)}
+	answers.Spent = batch.Budget - uint32(v.query.asks)
+	return answers, Outcome{}
+}
+
+// answerPeer runs one ask of a batch.
+func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
+	c, err := v.reg.UnmarshalCall(ask.Call)
+	if err == nil && c.Method.query == nil {
+		err = fmt.Errorf("%s is not a query", c.Method.Name)
+	}
+	if err != nil {
+		panic(storageFault{err})
+	}
+	q := &PendingAsk{Method: c.Method, To: c.To, Caller: c.Caller, Req: c.Req.(Message)}
+	if ask.Unlimited {
+		v.Unlimited(func() { v.answerLocally(q) })
+	} else {
+		v.answerLocally(q)
+	}
+	if q.err != nil {
+		return &pb.PeerAnswer{Error: q.err.Proto()}
+	}
+	return &pb.PeerAnswer{Reply: mustMarshal(q.reply.(Message)), NilReply: !q.reply.ProtoReflect().IsValid()}
+}
+
+// askQueue holds the asks of a query's next round trip.
+type askQueue struct {
+	groups [][]*PendingAsk // identical asks, in the order of their first use
+	index  map[queueKey]int
+}
+
+type queueKey struct {
+	call      string
+	unlimited bool
+}
+
+// enqueue adds an ask to the next round trip. A duplicate is free: interleaved branches all miss a cache
+// that the first of them would have filled on a single store.
+func (s *queryState) enqueue(q *PendingAsk) {
+	call, err := (&Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}).Marshal()
+	if err != nil {
+		panic(storageFault{err})
+	}
+	if s.queue == nil {
+		s.queue = &askQueue{index: map[queueKey]int{}}
+	}
+	q.key, s.branch.asked = string(call), true
+	key := queueKey{q.key, q.unlimited}
+	if i, ok := s.queue.index[key]; ok {
+		s.queue.groups[i] = append(s.queue.groups[i], q)
+		return
+	}
+	s.chargeAsk()
+	s.queue.index[key] = len(s.queue.groups)
+	s.queue.groups = append(s.queue.groups, []*PendingAsk{q})
+}
+
+// sendBatches answers the queued asks with one batch per store. If a store fails, it aborts the call,
+// because a handler would mistake the error for a hidden or missing item.
+func (v *View) sendBatches() {
+	var batches []*Batch
+	for _, group := range v.query.queue.groups {
+		to := group[0].To
+		store := v.reg.stores.StoreOf(to.Shard())
+		i := slices.IndexFunc(batches, func(b *Batch) bool { return b.Store == store })
+		if i < 0 {
+			i, batches = len(batches), append(batches, &Batch{Store: store, Tenant: to.Tenant})
+		}
+		batches[i].asks = append(batches[i].asks, group)
+	}
+	v.query.queue = nil
+	for _, b := range batches {
+		b.encode(v.query.asks)
+	}
+	if err := v.reg.stores.Exchange(batches); err != nil {
+		panic(queryAbort{ErrServerOverloaded})
+	}
+	for _, b := range batches {
+		v.query.spendAsks(b.decode())
+	}
+}
+
+// encode sets b.Request. Every store gets the whole remaining budget, and the sender checks their sum.
+func (b *Batch) encode(budget int) {
+	request := &pb.PeerAsks{Budget: uint32(budget)}
+	for _, group := range b.asks {
+		request.Asks = append(request.Asks, &pb.PeerAsk{Call: []byte(group[0].key), Unlimited: group[0].unlimited})
+	}
+	b.Request = mustMarshal(request)
+}
+
+// decode answers the asks from b.Reply, and returns the number of nested asks to charge.
+func (b *Batch) decode() (spent int) {
+	var reply pb.PeerAnswers
+	mustUnmarshal(b.Reply, &reply)
+	switch {
+	case reply.ExceededLimit != "":
+		panic(limitExceeded{reply.ExceededLimit})
+	case reply.Failure.GetCode() == Overloaded.String():
+		panic(queryAbort{ErrorFromProto(reply.Failure)})
+	case reply.Failure != nil: // A fault makes the host retry a tell, while a plain error would drop it.
+		panic(storageFault{fmt.Errorf("store %d failed to answer a batch: %s", b.Store, reply.Failure.Reason)})
+	case len(reply.Answers) != len(b.asks):
+		panic(storageFault{fmt.Errorf("store %d answered %d of %d asks", b.Store, len(reply.Answers), len(b.asks))})
+	}
+	for i, a := range reply.Answers {
+		for _, q := range b.asks[i] {
+			q.decodeAnswer(a)
+		}
+	}
+	return int(reply.Spent)
+}
+
+func (q *PendingAsk) decodeAnswer(a *pb.PeerAnswer) {
+	if a.Error != nil || a.NilReply {
+		q.Answer(q.Method.reply.Zero().Interface(), ErrorFromProto(a.Error))
+		return
+	}
+	reply := q.Method.NewReply().(Message)
+	mustUnmarshal(a.Reply, reply)
+	q.Answer(reply, nil)
+}
+
+func mustMarshal(m Message) []byte {
+	b, err := m.MarshalVT()
+	if err != nil {
+		panic(storageFault{err})
+	}
+	return b
+}
+
+func mustUnmarshal(b []byte, m Message) {
+	if err := m.UnmarshalVT(b); err != nil {
+		panic(storageFault{fmt.Errorf("decode a %s: %w", m.ProtoReflect().Descriptor().Name(), err)})
+	}
+}
