@@ -628,7 +628,7 @@ browserTest(
     await button(bob.page, 'Decline Zed').waitFor();
     await bob.page.waitForTimeout(1000); // Nothing tells that something is not going to be loaded.
     assert.ok(!loaded);
-    await button(bob.page, 'Let in Zed').click();
+    await button(bob.page, 'Approve Zed').click();
     await zed.isIn(conversation_id);
     await zed.says(conversation_id, 'hello');
     await bob.page.keyboard.press('Escape');

@@ -436,7 +436,7 @@ browserTest(
     await bob.page.getByRole('figure').getByRole('link', { name: 'Chess in the park' }).click();
     await bob.presses('Join');
     await bob.page.getByRole('textbox', { name: 'Message' }).waitFor();
-    const warning = 'This group is on the map. Anyone can find and join it';
+    const warning = 'This group is on the map. Anyone can find and join it.';
     await bob.finds(warning);
     assert.doesNotMatch(JSON.stringify(await bob.call('Messages.History', { conversation_id })), /under the mat/);
     await bob.page.goto(`${bob.link.url}/#/c/${conversation_id}/details`);

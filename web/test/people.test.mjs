@@ -27,7 +27,7 @@ browserTest(
     await ann.page.getByRole('link', { name: 'Settings' }).click();
     await ann.page.getByRole('link', { name: 'Privacy' }).click();
     const seen = ann.page.getByRole('complementary', { name: 'View profile as' });
-    await seen.getByText('Send request').waitFor();
+    await seen.getByText('Send message request').waitFor();
 
     ann.link.cut();
     await rules(ann, 'Message you', 'Everyone');
@@ -290,7 +290,7 @@ browserTest(
     await ann.row(/^Uncle Robert/).waitFor();
     await ann.row('Sunday paddle').getByText('Uncle:').waitFor();
     await ann.opens('Sunday paddle');
-    await ann.log.getByRole('button', { name: 'Profile of Uncle Robert' }).waitFor();
+    await ann.log.getByRole('button', { name: 'Uncle Robert’s profile' }).waitFor();
     assert.ok(!(await bob.page.locator('body').innerText()).includes('Robert'));
   },
 );
@@ -495,7 +495,7 @@ browserTest('whoever was added to a group is a stranger there until they write',
     location.hash = `#/c/${id}/details`;
   }, group);
   await ann.page.getByRole('button', { name: /^Cat/ }).first().click();
-  await ann.page.getByRole('button', { name: 'Send request' }).waitFor();
+  await ann.page.getByRole('button', { name: 'Send message request' }).waitFor();
   await cat.says(group, 'hello');
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Message', exact: true }).waitFor();
 });

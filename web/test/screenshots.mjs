@@ -1,5 +1,5 @@
 // Takes a screenshot of every screen: on a desktop, a tablet and a phone, in both themes and two
-// languages. People look at them after they have changed the style sheet. `make images` runs it.
+// languages. People look at them after they have changed the style sheet. `make screenshots` runs it.
 
 import { mkdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -887,8 +887,9 @@ const screens = ({
     'new-friend': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-people)').click()],
     'own-name': [`#/people/${contact}`, (page) => page.locator('.about button:has(.i-write)').click()],
     rule: ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(1).click()],
-    'friend-rules': ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(5).click()],
-    blocked: ['#/settings/privacy', (page) => page.locator('.sheet .wide').last().click()],
+    'friend-rules': ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(-3).click()],
+    blocked: ['#/settings/privacy', (page) => page.locator('.sheet .wide').nth(-2).click()],
+    'hidden-chats': ['#/settings/privacy', (page) => page.locator('.sheet .wide').last().click()],
     nothing: ['#/', find('zzz', '.unfound')],
     'search-empty': ['#/', find('', '.often')],
     search: ['#/', find('harbour', '.hit')],

@@ -69,7 +69,7 @@ export const en = {
   // People
   system: 'System',
   deletedAccount: 'Deleted account',
-  profileOf: (name: string) => `Profile of ${name}`,
+  profileOf: (name: string) => `${name}’s profile`,
 
   // Chat screen
   chooseChat: 'Select a chat',
@@ -88,7 +88,7 @@ export const en = {
     LONG_AGO: 'last seen a long time ago',
   },
   viewed: 'views',
-  isOnMap: 'This group is on the map. Anyone can find and join it',
+  isOnMap: 'This group is on the map. Anyone can find and join it.',
   isProtected: 'Forwarding is restricted in this chat',
   deletesItself: 'disappearing message',
   deletesAfter: (time: string) => `New messages disappear after ${time}`,
@@ -174,7 +174,7 @@ export const en = {
   forward: 'Forward',
 
   // Pinned messages
-  allPinned: (n: number) => `All ${n}`,
+  allPinned: (n: number) => `All (${n})`,
 
   // Scheduled messages
   scheduled: plural('en', { one: '# scheduled', other: '# scheduled' }),

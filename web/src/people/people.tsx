@@ -282,7 +282,7 @@ function PersonDetails({ id }: { id: string }) {
                     onClick={() => void openDirect(id, commonGroups(id)[0]?.conversation_id)}
                   >
                     <Icon name="chats" small />
-                    {direct || p.may_write ? t.message : strings.sendRequest}
+                    {direct || p.may_write ? t.message : strings.sendMessageRequest}
                   </button>
                 )}
               </ProfileHeader>

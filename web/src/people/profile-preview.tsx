@@ -120,7 +120,7 @@ function Card({ seen: { card, decisions }, who }: { seen: PreviewResult; who: st
     <>
       <div class="card">
         <ProfileHeader person={{ ...card, user_id: me.value }}>
-          <span class="button main">{card.may_write ? strings.message : strings.sendRequest}</span>
+          <span class="button main">{card.may_write ? strings.message : strings.sendMessageRequest}</span>
         </ProfileHeader>
       </div>
       {decisions.some((d) => d.reason === 'BLOCKED') ? (

@@ -40,7 +40,7 @@ export function Person({ id }: { id: string }) {
               onClick={leave(() => void openDirect(id))}
             >
               <Icon name="chats" small />
-              {p.assistant ? t.ask : direct || p.may_write ? t.message : strings.sendRequest}
+              {p.assistant ? t.ask : direct || p.may_write ? t.message : strings.sendMessageRequest}
             </button>
           )}
         </ProfileHeader>

@@ -11,7 +11,7 @@ export const en = {
   noAlbumsSays: 'Collect photos in an album, on your own or with other members.',
   title: 'Title',
   shared: 'Shared album',
-  sharedSays: 'Members who can see it can add photos. Once they do, you can’t widen its audience',
+  sharedSays: 'Members who can see it can add photos. Once they do, you can’t widen its audience.',
   create: 'Create',
   settings: 'Edit album',
   items: plural('en', { one: '# photo', other: '# photos' }),

@@ -102,9 +102,9 @@ export const en = {
     RECOMMENDATIONS: 'Your recommendations',
   },
   personal: {
-    TAGS: 'Your tags, for a day',
-    AREA: 'Within about 10 km, for a day',
-    RECOMMENDATIONS: 'Tribes and events, for a day',
+    TAGS: 'Your tags. Shared for 24 hours.',
+    AREA: 'Within about 10 km. Shared for 24 hours.',
+    RECOMMENDATIONS: 'Tribes and events. Shared for 24 hours.',
   },
   leftChat: 'A chat you left',
   since: (when: string) => `Since ${when}`,
@@ -143,7 +143,7 @@ export const en = {
   mayAskSays: 'Turning this off stops any answers in progress.',
   keepTexts: 'Help improve assistants',
   keepTextsSays:
-    'Saves questions you ask outside groups until you delete them, and answers that don’t use other people’s messages. Turning this off deletes the saved text.',
+    'Saves the questions you ask outside groups until you delete them. Answers are also saved, unless they use other people’s messages. Turning this off deletes the saved text.',
   record: 'Question history',
   noUses: 'No questions yet',
   tokens: plural('en', { one: '# token', other: '# tokens' }),

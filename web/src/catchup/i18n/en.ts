@@ -5,7 +5,7 @@ export const en = {
   stretches: { unread: 'Unread', day: 'Last 24 hours', week: 'Last 7 days' },
   messages: plural('en', { one: '# message', other: '# messages' }),
   moreThan: plural('en', { other: 'Last # messages' }),
-  first: (when: string) => `Since ${when}`,
+  first: (when: string) => `Earliest: ${when}`,
   whoWrote: 'Messages by sender',
   topics: 'Topics',
   reasons: {

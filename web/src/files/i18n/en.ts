@@ -13,7 +13,7 @@ export const en = {
   asDocuments: 'Send as file',
   originalHint: 'Original quality, including location data',
   once: 'View once',
-  onceSays: 'Disappears after viewing. Screenshots are still possible',
+  onceSays: 'Disappears after viewing. Screenshots are still possible.',
   notOnce: 'View once works only for a single photo that isn’t sent as a file.',
   onlyAsDocument: 'No preview available. This will be sent as a file.',
   tooLarge: (most: string) => `Can’t send files larger than ${most}.`,

@@ -63,7 +63,7 @@ export const ru: LazyStrings = {
   lastName: 'Фамилия',
   bio: 'О себе',
   bioSays: 'Несколько слов о себе',
-  shownNumber: 'Номер телефона',
+  shownNumber: 'Телефон',
   shownNumberSays: 'Для профиля, по желанию',
   gender: 'Пол',
   genderSays: 'Необязательно',

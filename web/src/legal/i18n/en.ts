@@ -2,8 +2,9 @@ export const en = {
   needsConnection: 'You’re offline. This will load when you reconnect.',
 
   whenBorn: 'When were you born?',
-  onlyAgeGroup: 'We ask everyone, and only store your age group.',
-  onlyAgeGroupNoCountry: 'We ask everyone. We only store your age group, not your birthday or country.',
+  onlyAgeGroup: 'We ask everyone, and only store your age group and the month it changes.',
+  onlyAgeGroupNoCountry:
+    'We ask everyone. We only store your age group and the month it changes, not your birthday or country.',
   whereYouLive: 'Country or region',
   runBy: 'If this is a mistake, contact the server admin:',
   frozen: 'Your age is under review',

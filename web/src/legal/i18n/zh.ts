@@ -4,8 +4,8 @@ export const zh: Strings = {
   needsConnection: '网络未连接，联网后将自动加载。',
 
   whenBorn: '你的出生日期是？',
-  onlyAgeGroup: '所有用户均需填写。我们仅保存年龄段，不保存出生日期。',
-  onlyAgeGroupNoCountry: '所有用户均需填写。我们仅保存年龄段，不保存出生日期和国家或地区。',
+  onlyAgeGroup: '所有用户均需填写。我们仅保存年龄段及其变更月份，不保存出生日期。',
+  onlyAgeGroupNoCountry: '所有用户均需填写。我们仅保存年龄段及其变更月份，不保存出生日期和国家或地区。',
   whereYouLive: '国家或地区',
   runBy: '如有错误，请联系此服务器的管理员：',
   frozen: '正在核实你的年龄',

@@ -26,7 +26,7 @@ export const en = {
   addressWithSeat: 'You’ll see the address once you have a spot',
   addressForSeated: 'Only attendees can see the address',
   addressHint:
-    'Only attendees can see the address. Any member who sees the event can RSVP to get it, then cancel without you knowing',
+    'Only attendees can see the address. Any member who sees the event can RSVP to get it, then cancel without you knowing.',
 
   // Attendees
   going: plural('en', { other: '# going' }),
@@ -97,14 +97,14 @@ export const en = {
   where: 'Where',
   address: 'Address or link',
   area: 'Area',
-  areaSays: 'The event shows an area about 1 km wide. The exact location stays on this device',
+  areaSays: 'The event shows an area about 1 km wide. The exact location stays on this device.',
   point: 'Latitude, longitude',
   here: 'My location',
   removeArea: 'Remove area',
   noPoint: 'Enter coordinates like 48.861, 2.336.',
   who: 'Who',
   seats: 'Attendee limit',
-  seatsSays: 'Not counting you. A waitlist opens when full',
+  seatsSays: 'Not counting you. A waitlist opens when full.',
   noLimit: 'No limit',
   guestsEach: 'Guests per attendee',
   none: 'None',
@@ -131,13 +131,13 @@ export const en = {
   checkInThem: (name: string) => `Check in ${name}`,
   checkInFrom: (when: string) => `Check-in opens ${when}.`,
   welcome: (name: string) => `${name} is checked in`,
-  cameBefore: (name: string) => `${name} already checked in. The code may have been copied`,
+  cameBefore: (name: string) => `${name} already checked in. The code may have been copied.`,
   turnAway: 'Remove',
   turnAwayThem: (name: string) => `Remove ${name}`,
   turnAwaySays: 'They’ll be notified and can’t RSVP for this date until you allow it.',
   letBack: 'Allow RSVP',
   letBackThem: (name: string) => `Allow RSVP from ${name}`,
-  wasLetBack: (name: string) => `${name} can RSVP again. Let them know, as their spot isn’t reserved`,
+  wasLetBack: (name: string) => `${name} can RSVP again. Let them know, as their spot isn’t reserved.`,
 
   // Calendars
   addToCalendar: 'Add to calendar',

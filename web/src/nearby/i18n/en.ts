@@ -27,7 +27,7 @@ export const en = {
 
   consentAsk: 'Share your area?',
   consentSays: [
-    'You allow this server to show your area to people nearby. You choose for how long each time.',
+    'You allow this server to show your area to people nearby. You choose the duration each time.',
     'Anyone allowed to see you could find out your area, even from far away. Together, your home and work areas could identify you.',
     'This browser saves places you visit so it always reports the same area for each. They’re deleted when you sign out or withdraw consent, which you can do at any time in Settings > About your data.',
   ],
@@ -109,7 +109,7 @@ export const en = {
   further: 'Zoom out',
 
   onMap: 'Map location',
-  notOnMap: 'Add a location so people nearby can find this chat.',
+  notOnMap: 'Add a location so people nearby can find this chat',
   openFirst: 'Only for chats that anyone can join.',
   onMapAt: (point: string, until: string) => `Any adult can find this chat at ${point}${until && `, until ${until}`}`,
   putSays: [

@@ -86,7 +86,7 @@ export const en = {
   addPeople: 'Add people',
   done: 'Done',
   readReceipts: 'Read receipts',
-  readReceiptsSays: 'If turned off, you won’t see other people’s either',
+  readReceiptsSays: 'If turned off, you won’t see other people’s read receipts either',
 
   howYouLook: 'View profile as',
   stranger: 'Stranger',
@@ -95,6 +95,7 @@ export const en = {
   lookTo: 'View as',
   show: 'Show',
   message: 'Message',
+  sendMessageRequest: 'Send message request',
   sendRequest: 'Send request',
   asMinor: 'only your contacts, because of your age',
   notFor: (name: string) => `not allowed for ${name}`,

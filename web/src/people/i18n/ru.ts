@@ -94,6 +94,7 @@ export const ru: Strings = {
   lookTo: 'Выберите человека',
   show: 'Показать',
   message: 'Написать',
+  sendMessageRequest: 'Запросить переписку',
   sendRequest: 'Отправить запрос',
   asMinor: 'только контакты из-за вашего возраста',
   notFor: (name) => `${name} — в исключениях`,

@@ -77,6 +77,7 @@ export const zh: Strings = {
   lookTo: '选择预览对象',
   show: '查看',
   message: '发消息',
+  sendMessageRequest: '发送消息请求',
   sendRequest: '发送请求',
   asMinor: '由于你的年龄，仅限联系人',
   notFor: (name) => `对${name}隐藏`,

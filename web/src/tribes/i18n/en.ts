@@ -47,9 +47,9 @@ export const en = {
   visibilities: { PUBLIC: 'Public', LISTED: 'Private', HIDDEN: 'Hidden' },
   visibilitySays: {
     VISIBILITY_UNSPECIFIED: '',
-    PUBLIC: 'Anyone can see the tribe and its public posts. They may also appear on the web',
-    LISTED: 'Anyone can find the tribe. Only members can see posts',
-    HIDDEN: 'Only members and invited people can see the tribe',
+    PUBLIC: 'Anyone can see the tribe and its public posts. They may also appear on the web.',
+    LISTED: 'Anyone can find the tribe. Only members can see posts.',
+    HIDDEN: 'Only members and invited people can see the tribe.',
   },
   showHome: 'Show location',
   homeAround: (point: string) => `Based near ${point}`,
@@ -111,7 +111,7 @@ export const en = {
   howToJoin: 'How to join',
   questionField: 'Membership question',
   home: 'Location',
-  homeSays: 'An area about 7 km wide around you or a city you enter. Shown on the map to anyone who can see the tribe',
+  homeSays: 'An area about 7 km wide around you or a city you enter. Shown on the map to anyone who can see the tribe.',
   noFix: 'Couldn’t get your location.',
 
   // Posts
@@ -309,7 +309,7 @@ export const en = {
   folder: 'Folder',
   toFolder: 'Move to folder',
   keepRecords: 'Save viewing history',
-  keepRecordsSays: 'Only you can see which posts and tribes you viewed. This isn’t used for anything else',
+  keepRecordsSays: 'Only you can see which posts and tribes you viewed. This isn’t used for anything else.',
   nothingSeen: 'No viewing history',
   forgetOne: 'Remove from history',
   forgetAll: 'Clear history',
