@@ -51,11 +51,11 @@ func TestReference_EveryMethodAndEventHasComment(t *testing.T) {
 	}
 }
 
-// Clients repeat such a call, and hold back those after it.
+// Clients retry an exhausted call and hold back later calls, which is right only for rate limits.
 func TestReference_QuotaErrorsAreNotTransient(t *testing.T) {
 	for _, m := range newSite(example()).methods {
 		for _, refusal := range m.Refusals {
-			if !m.Gateway && strings.HasPrefix(refusal, "exhausted") {
+			if !m.Gateway && strings.HasPrefix(refusal, "exhausted") && !strings.Contains(refusal, "rate_limited:") {
 				t.Errorf("%s: %s; use entity.TooLarge", m.Name, refusal)
 			}
 		}
@@ -96,7 +96,7 @@ func TestReference_CoversScriptEffects(t *testing.T) {
 }
 
 var (
-	placeholder = regexp.MustCompile(`…|\\\{\w+\\\}`)
+	placeholder = regexp.MustCompile(`<\w+>|\\\{\w+\\\}`)
 	// common matches what the kernel refuses for any method, before its handler runs.
 	common = regexp.MustCompile(`request_id_reused|request_id (is required|must be at most)|must be a number from 1 to 2|invalid_user_id|is not a valid \w+ id$|Kith-User header`)
 )
@@ -127,7 +127,7 @@ func TestReference_ListsOnlyOwnEffects(t *testing.T) {
 func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Tribes.Create.md", "the same or a similar name", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
-	says(t, s, "/docs/Posts.List.md", "!comments_closed", "!cannot …")
+	says(t, s, "/docs/Posts.List.md", "!comments_closed", "!member_restricted")
 	says(t, s, "/docs/Meetups.Create.md", "this time is in the past", "`MessageSent`", "!AnswerPending", "!poster")
 	says(t, s, "/docs/Rooms.Send.md", "!AnswerEnded")
 	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerPending`")

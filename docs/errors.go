@@ -2,6 +2,7 @@ package docs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"kith/actors/entity"
@@ -36,7 +37,7 @@ func (s *site) methodErrors(b *markdown, m *method) {
 	b.line("\n## Errors\n\nShared checks, such as authentication, rate limits and membership, can return [other reasons](errors.md). " +
 		"Handle an unknown reason by its [code](requests.md#errors).")
 	previous := ""
-	for _, text := range m.Refusals { // sorted by code
+	for _, text := range s.errorTexts(m) { // sorted by code
 		name, reason, message := splitError(text)
 		if name != previous {
 			code, _ := entity.CodeOfName(name)
@@ -54,6 +55,19 @@ func (s *site) methodErrors(b *markdown, m *method) {
 	}
 }
 
+// errorTexts returns the errors that the generator found for a method, and those that the method's
+// comment names, sorted by code. See splitError for their format.
+func (s *site) errorTexts(m *method) []string {
+	texts, comment, found := slices.Clone(m.Refusals), s.comment(m.rpc), strings.Join(m.Refusals, "\n")
+	for _, e := range entity.DefinedErrors() {
+		if strings.Contains(comment, "`"+e.Reason+"`") && !strings.Contains(found, " "+e.Reason+":") {
+			texts = append(texts, fmt.Sprintf("%s %s: %s", e.Code, e.Reason, e.Msg))
+		}
+	}
+	slices.Sort(texts)
+	return texts
+}
+
 // splitError parses "code reason: message", the format of errors in the facts directory.
 func splitError(text string) (code, reason, message string) {
 	code, text, _ = strings.Cut(text, " ")
@@ -62,9 +76,9 @@ func splitError(text string) (code, reason, message string) {
 }
 
 // errorSummary describes the error response of a method in OpenAPI.
-func (m *method) errorSummary() string {
+func (s *site) errorSummary(m *method) string {
 	reasons := map[string]bool{}
-	for _, text := range m.Refusals {
+	for _, text := range s.errorTexts(m) {
 		_, reason, _ := splitError(text)
 		reasons[reason] = true
 	}

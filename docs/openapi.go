@@ -52,7 +52,7 @@ func (s *site) operation(m *method) object {
 		"requestBody":  object{"required": true, "content": content("application/json", typeName(m.rpc.Input()))},
 		"responses": object{
 			"200":     object{"description": "A successful response.", "content": content("application/json", typeName(m.rpc.Output()))},
-			"default": object{"description": m.errorSummary(), "content": content("application/problem+json", "Problem")},
+			"default": object{"description": s.errorSummary(m), "content": content("application/problem+json", "Problem")},
 		},
 	}
 	if m.Open {

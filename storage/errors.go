@@ -5,5 +5,5 @@ import "kith/actors/entity"
 // Errors that clients can receive.
 var (
 	errDataCorrupted = entity.DefineError(entity.Damaged, "data_corrupted",
-		"this data is corrupted on the server's disk; the operator has been notified")
+		"this data is corrupted on the server's disk; contact the operator")
 )

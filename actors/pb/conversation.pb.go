@@ -205,10 +205,10 @@ const (
 	Right_SEE_LOG         Right_Kind = 17
 	Right_CHANGE_SETTINGS Right_Kind = 18
 	Right_MANAGE_ROLES    Right_Kind = 19
-	// Create meetups, which also requires SEND. Members have this right unless it is withheld.
+	// Create meetups, which also requires SEND. Members have this right unless an admin turns it off.
 	Right_ORGANISE Right_Kind = 20
 	// Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
-	// unless it is withheld.
+	// unless an admin turns it off.
 	Right_ADD_TO_ALBUMS Right_Kind = 21
 )
 

@@ -3228,7 +3228,7 @@ func (x *Custom) GetData() string {
 // recipients may not belong to.
 type Forwarded struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The original author's user ID. Empty if the original is unsigned or the author's privacy rules hide
+	// The original author's user ID. Empty if the original shows no author, or the author's privacy rules hide
 	// it.
 	By            string `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"`
 	At            int64  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`               // Time when the original was sent, in Unix milliseconds.
@@ -3304,7 +3304,7 @@ type MessageSent struct {
 	Replied   *MessageSent `protobuf:"bytes,7,opt,name=replied,proto3" json:"replied,omitempty"`
 	Edited    uint64       `protobuf:"varint,8,opt,name=edited,proto3" json:"edited,omitempty"`      // The seq of the last MessageEdited event, or 0.
 	Forwarded *Forwarded   `protobuf:"bytes,9,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // Set if this is a forwarded copy. Copies cannot be edited.
-	// The author of the replied-to message. Empty if `replied` is absent or unsigned.
+	// The author of the replied-to message. Empty if `replied` is absent or shows no author.
 	RepliedBy string `protobuf:"bytes,10,opt,name=replied_by,json=repliedBy,proto3" json:"replied_by,omitempty"`
 	System    bool   `protobuf:"varint,11,opt,name=system,proto3" json:"system,omitempty"` // Whether the app's backend sent the message with a server key. It then has no author.
 	// How long after sending the message is deleted, or 0 for never. Offline devices receive no

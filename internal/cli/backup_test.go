@@ -32,7 +32,7 @@ func TestBackup_ExplainsErrors(t *testing.T) {
 	for _, c := range []struct{ name, src, dest, want string }{
 		{"a store that is served", s.Dir, filepath.Join(taken, "a"), "the store is already open"},
 		{"no store", taken, filepath.Join(taken, "a"), "there is no store or backup in " + taken},
-		{"a folder with something in it", good, full, "is not empty, it contains letter"},
+		{"a folder with something in it", good, full, "is not empty (it contains letter)"},
 	} {
 		if err := (&RestoreCmd{Src: c.src, Dest: c.dest}).Execute(&out, &out); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)

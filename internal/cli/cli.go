@@ -72,7 +72,11 @@ func Main(more ...entity.Feature) {
 		kong.Vars{"version": server.Version},
 	)
 	kongplete.Complete(parser, methodPredictor) // Exits if the shell requested completions.
-	ctx, err := parser.Parse(os.Args[1:])
+	args := os.Args[1:]
+	if len(args) > 0 && args[0] == "help" {
+		args = append(args[1:], "--help")
+	}
+	ctx, err := parser.Parse(args)
 	if err != nil {
 		parser.Errorf("%s", err)
 		os.Exit(exitUsage)

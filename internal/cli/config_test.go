@@ -74,7 +74,7 @@ edit_window = "soon"
 	}
 	for _, want := range []string{
 		":2: max_conections is not a setting; did you mean max_connections?",
-		":4: listen.ws is 5; it must be text in quotes",
+		":4: listen.ws is 5; it must be a quoted string",
 		":13: tenants.acme.policy.edit_window is \"soon\"",
 		"environment: KITH_LOG__LEVEL is \"loud\"",
 	} {

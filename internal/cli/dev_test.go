@@ -27,7 +27,7 @@ func TestDev_KeepsRunningIfDemoFails(t *testing.T) {
 func TestDev_ShowsCodesOnlyIfPrivate(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
-	s.Post(t, "SignIn.SendCode", `{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`).Want(t, 404, "no codes by mail")
+	s.Post(t, "SignIn.SendCode", `{"installation":{"secret":"twenty-two or more characters"},"to":"ann@example.org"}`).Want(t, 404, "code_delivery_not_supported")
 	resp, err := servertest.HTTPClient.Get(s.HTTPURL() + signin.MailboxPath)
 	must(t, err)
 	if must(t, resp.Body.Close()); resp.StatusCode != http.StatusNotFound {

@@ -24,7 +24,7 @@ func TestMark_IsOnlyForOperator(t *testing.T) {
 		{"ann", "holy", "why not", "", "unknown mark"},
 		{"ann", "fake", "", "", "enter a reason"},
 		{"ann", "fake", "why not", "other", "tenant other does not exist"},
-		{"nobody", "fake", "why not", "", "there is no user nobody"},
+		{"nobody", "fake", "why not", "", "user nobody was not found"},
 	} {
 		if got := mark(c[0], c[1], c[2], c[3]); !strings.Contains(got, c[4]) {
 			t.Errorf("kith mark %v prints %q, want %q", c[:4], got, c[4])

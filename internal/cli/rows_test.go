@@ -84,7 +84,7 @@ func TestRows_RejectsInvalidArguments(t *testing.T) {
 		{"no kind", RowsCmd{Entity: "1/PLANET/3"}, `"1/PLANET/3" is invalid; use u:`},
 		{"no tenant", RowsCmd{Entity: "u:ann", Tenant: "moon"}, "the store has demo"},
 		{"no table", RowsCmd{Entity: "u:ann", Table: "Moon"}, "unknown table Moon; available tables: Log, StoredReply,"},
-		{"no place", RowsCmd{Entity: "u:ann", After: "there"}, `--after "there" is invalid`},
+		{"no place", RowsCmd{Entity: "u:ann", After: "there"}, `invalid --after "there"`},
 	} {
 		c.cmd.Dir = dir
 		if err := c.cmd.Execute(&bytes.Buffer{}, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -51,7 +51,7 @@ func TestTailAll_ShowsContentOnlyWithReason(t *testing.T) {
 	}
 	s.Close(t)
 	s = startServer(t, dir)
-	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     all    ticket 4711\n") {
+	if said := inspections(); strings.Count(said, "\n") != 2 || !strings.HasSuffix(said, "  all     all      ticket 4711\n") {
 		t.Errorf("after a restart, the inspections are\n%s", said)
 	}
 }

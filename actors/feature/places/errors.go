@@ -19,7 +19,7 @@ var (
 	errPlacesDisabled = entity.DefineError(entity.Unsupported, "places_disabled",
 		"the map is turned off on this server")
 	errPlaceIsTribe = entity.DefineError(entity.Invalid, "place_is_tribe",
-		"listed and public tribes appear on the map in their home area; change it in the tribe's settings")
+		"a tribe cannot be added to the map directly; set its location in the tribe's settings")
 	errPlaceIsTribeGroup = entity.DefineError(entity.Invalid, "place_is_tribe_group",
 		"groups that belong to a tribe cannot be put on the map")
 )

@@ -389,7 +389,7 @@ func TestWorker_LogsDroppedEventsOnce(t *testing.T) {
 	for seq := range uint64(3) {
 		wait(t, fx.begin(1, seq))
 	}
-	if log := fx.log.String(); strings.Count(log, "dropped") != 1 {
+	if log := fx.log.String(); strings.Count(log, "dropping") != 1 {
 		t.Errorf("the log is %q, want one warning", log)
 	}
 }

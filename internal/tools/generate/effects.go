@@ -21,7 +21,7 @@ type effects struct {
 	Events []string `json:"events,omitempty"` // emitted by the call itself
 	Later  []string `json:"later,omitempty"`  // emitted by the call's tells
 	// Refusals lists errors as "code reason: message". In a message, {key} stands for the value of a
-	// policy key, and … for any other value.
+	// policy key, and <name> for any other parameter.
 	Refusals []string `json:"refusals,omitempty"`
 	Limits   []string `json:"limits,omitempty"` // policy keys
 }
@@ -276,11 +276,14 @@ func (w *walker) refusal(in fragment, call *ast.CallExpr, known values) {
 			text += w.errors[info.Uses[name]]
 		}
 	}
-	text = errorParam.ReplaceAllStringFunc(text, func(string) (value string) {
-		if len(args) == 0 {
-			return anyValue
+	text = errorParam.ReplaceAllStringFunc(text, func(param string) string {
+		value := anyValue
+		if len(args) > 0 {
+			value, args = w.value(info, args[0], known), args[1:]
 		}
-		value, args = w.value(info, args[0], known), args[1:]
+		if value == anyValue {
+			return "<" + strings.Trim(param, "{}") + ">"
+		}
 		return value
 	})
 	w.refusals[effectSite{text, call.Pos(), in.inService()}] = true

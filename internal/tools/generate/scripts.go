@@ -56,7 +56,7 @@ func readScript(text string, shown map[string]effects) {
 }
 
 // placeholder matches a parameter in an error template, and captures its policy key, if any.
-var placeholder = regexp.MustCompile(anyValue + `|\{(\w+)\}`)
+var placeholder = regexp.MustCompile(`<\w+>|\{(\w+)\}`)
 
 // matchErrorTemplate returns the longest error template in written that matches the formatted error shown, or ""
 // if none matches.

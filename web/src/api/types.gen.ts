@@ -2024,11 +2024,11 @@ export type RightKind =
   | 'SEE_LOG'
   | 'CHANGE_SETTINGS'
   | 'MANAGE_ROLES'
-  /** Create meetups, which also requires SEND. Members have this right unless it is withheld. */
+  /** Create meetups, which also requires SEND. Members have this right unless an admin turns it off. */
   | 'ORGANISE'
   /**
    * Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
-   * unless it is withheld.
+   * unless an admin turns it off.
    */
   | 'ADD_TO_ALBUMS';
 
@@ -2508,7 +2508,7 @@ export interface Custom {
  */
 export interface Forwarded {
   /**
-   * The original author's user ID. Empty if the original is unsigned or the author's privacy rules hide
+   * The original author's user ID. Empty if the original shows no author, or the author's privacy rules hide
    * it.
    */
   by?: string;
@@ -2544,7 +2544,7 @@ export interface MessageSent {
   edited?: number;
   /** Set if this is a forwarded copy. Copies cannot be edited. */
   forwarded?: Forwarded;
-  /** The author of the replied-to message. Empty if `replied` is absent or unsigned. */
+  /** The author of the replied-to message. Empty if `replied` is absent or shows no author. */
   replied_by?: string;
   /** Whether the app's backend sent the message with a server key. It then has no author. */
   system?: boolean;
