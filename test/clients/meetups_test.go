@@ -243,7 +243,7 @@ func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	old, url := open(), open()
 	tribeAt := strings.LastIndex(url, "/") + 20
 	for _, wrong := range []string{old, url[:tribeAt] + "zz" + url[tribeAt+2:], strings.TrimSuffix(url, ".ics"), s.url("/calendar/" + strings.Repeat("_", 48) + ".ics"), s.url("/calendar/")} {
-		if status, _, body := get(t, wrong); status != http.StatusNotFound || !strings.Contains(string(body), "no such calendar") {
+		if status, _, body := get(t, wrong); status != http.StatusNotFound || !strings.Contains(string(body), "calendar_not_found") {
 			t.Errorf("%s: status %d with %s, want 404", wrong, status, body)
 		}
 	}

@@ -201,8 +201,8 @@ func TestAIAPI_EnforcesScopesSuspensionAndSignOut(t *testing.T) {
 	all, writes, hello := key(allScopes...), key("write"), chatBody("hello")
 	w.Post(t, "chat/completions", hello, bearer(writes, "ann")...).Want(t, 200, "stand-in")
 	w.callOK("ann", "Credentials.Log", `{}`).Want(t, 200, `"detail":"/v1/chat/completions","server_key":"write"`)
-	w.Post(t, "chat/completions", chatBody("a", `"kith_tools":["list_dialogs"]`), bearer(writes, "ann")...).Want(t, 403, "scope read")
-	w.Post(t, "chat/completions", hello, bearer(key("read"), "ann")...).Want(t, 403, "scope write")
+	w.Post(t, "chat/completions", chatBody("a", `"kith_tools":["list_dialogs"]`), bearer(writes, "ann")...).Want(t, 403, "read scope")
+	w.Post(t, "chat/completions", hello, bearer(key("read"), "ann")...).Want(t, 403, "write scope")
 	w.Post(t, "chat/completions", hello, bearer(all)...).Want(t, 400, "Kith-User")
 	w.Post(t, "chat/completions", hello, append(w.authHeader("bob"), "Kith-User", "ann")...).Want(t, 403, "only a server key")
 

@@ -338,7 +338,7 @@ func TestClusterRemove_SelfShowsNoStaleStatus(t *testing.T) {
 	a.makeLeader(t)
 	var out strings.Builder
 	must(t, (&cli.ClusterRemoveCmd{ClusterFlags: b.clusterFlags(), Name: "b"}).Execute(&out))
-	wantContains(t, "its answer", out.String(), "b is removed", "!voter")
+	wantContains(t, "its answer", out.String(), "b was removed", "!voter")
 	_ = b.awaitFailure(t)
 }
 

@@ -15,7 +15,7 @@ func TestDocs_ReflectConfiguration(t *testing.T) {
 		{"tenants.demo.policy.edit_window=7m", "7 min", "demo"},
 		{"tenants.demo.profile=kaliu", "Try it", harmless},
 		{"trusted_proxies=10.0.0.7", "Try it", harmless},
-		{"docs=false", "there is nothing at this path", "Try it"},
+		{"docs=false", "path_not_found", "Try it"},
 	} {
 		t.Run(c.setting, func(t *testing.T) {
 			s := startServer(t, t.TempDir(), "tenants.demo.profile=dev", c.setting)

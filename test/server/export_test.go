@@ -108,7 +108,7 @@ func TestExport_ByOperator(t *testing.T) {
 		t.Errorf("the log has %s", log.String())
 	}
 	command.User = "nobody"
-	if err := command.Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "there is no user nobody") {
+	if err := command.Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "user nobody was not found") {
 		t.Errorf("for somebody who is not here: %v", err)
 	}
 	if _, err := os.Stat(path); err == nil {

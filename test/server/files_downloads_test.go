@@ -94,7 +94,7 @@ func TestDownloads_EndWhenAccessIsLost(t *testing.T) {
 	video := ann.sendFile(s.createGroup(t), "file", ann.upload(file, ""))
 	key := httpClient{t, s.HTTPURL(), bearer(s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, ""), "ann")}
 	nobody := httpClient{t: t, url: s.HTTPURL()}
-	nobody.request("GET", video.path(), nil).Want(t, 401, "no token")
+	nobody.request("GET", video.path(), nil).Want(t, 401, "token_required")
 	s.clientFor(t, "dan").request("GET", video.path(), nil).Want(t, 404, "")
 
 	for _, c := range []struct {
@@ -151,7 +151,7 @@ func TestDownloads_LinkOpensOnlyItsFile(t *testing.T) {
 	nobody.wantFile(link+"&seq="+other.seq, []byte("one"))
 	nobody.request("GET", strings.Replace(link, one.ref, other.ref, 1), nil).Want(t, 401, "this link")
 	nobody.request("GET", link[:len(link)-4], nil).Want(t, 401, "this link")
-	nobody.request("DELETE", strings.Replace(link, "/files/", "/uploads/", 1), nil).Want(t, 401, "no token")
+	nobody.request("DELETE", strings.Replace(link, "/files/", "/uploads/", 1), nil).Want(t, 401, "token_required")
 	s.clientFor(t, "dan").request("POST", "/v1/Files.Link", []byte(`{"file":{"ref":"`+one.ref+`"}}`), "Content-Type", "application/json").Want(t, 404, "")
 }
 

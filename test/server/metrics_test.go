@@ -19,7 +19,7 @@ func TestMetrics_CoverDashboardAndAlerts(t *testing.T) {
 	s := startServer(t, t.TempDir(), "tenants.demo.accounts=kith")
 	s.setFailingWebhook(t)
 	s.SendText(t, "ann", s.OpenDirect(t), "hello")
-	s.openConsole(t).await("/admin/overview", "webhook of demo")
+	s.openConsole(t).await("/admin/overview", "webhook for demo")
 	_, err := certs.New(certs.Config{Domains: []string{"chat.example"}}, certs.Deps{Dir: t.TempDir(), Now: time.Now, Log: s.Log, Metrics: s.Metrics})
 	must(t, err) // Only a server with TLS has its metric,
 	_, err = s.Host.Invite("127.0.0.1:0")

@@ -25,7 +25,7 @@ func TestServerKeys_ManageUsers(t *testing.T) {
 
 	group := s.Post(t, "Groups.Create", `{"request_id":"1","name":"team"}`, asDan...).Want(t, 200, "").Field("conversation_id")
 	hello := `{"conversation_id":` + group + `,"request_id":"2","content":{"text":{"text":"hello"}}}`
-	s.Post(t, "Messages.Send", hello, bearer(key, "")...).Want(t, 400, "must name one user")
+	s.Post(t, "Messages.Send", hello, bearer(key, "")...).Want(t, 400, "invalid_user_id")
 	s.Post(t, "Messages.Send", hello, app...).Want(t, 200, `"seq":2`)
 	s.Post(t, "Messages.History", `{"conversation_id":`+group+`}`, dan...).Want(t, 200, `"system":true`)
 	s.Post(t, "Credentials.Log", `{}`, dan...).Want(t, 200, `"detail":"Groups.Create","server_key":"shop"`)
@@ -52,7 +52,7 @@ func TestServerKeys_ModerateScopeCannotErase(t *testing.T) {
 	}
 	users, child := with("users"), `{"user_id":"dan","birth_date":"`+time.Now().AddDate(-5, 0, 0).Format(time.DateOnly)+`","erase":true}`
 	s.Post(t, "Users.Create", `{"user_id":"dan"}`, users...).Want(t, 200, "created")
-	s.Post(t, "Ages.Correct", child, with("moderate")...).Want(t, 403, "the scope users")
+	s.Post(t, "Ages.Correct", child, with("moderate")...).Want(t, 403, "users scope")
 	s.Post(t, "Ages.Correct", child, users...).Want(t, 200, "")
 }
 
@@ -70,7 +70,7 @@ func TestServerKeys_EveryMethodChecksScopeAndSetsNoCookie(t *testing.T) {
 	for _, scope := range allScopes {
 		keys[scope] = s.runKey(t, httpapi.KeysRequest{Create: scope, Scopes: []string{scope}}, "")
 	}
-	barred := regexp.MustCompile(`also needs the read scope|needs a key with the scope|Kith-User|there is no token`)
+	barred := regexp.MustCompile(`also needs the read scope|insufficient_scope|Kith-User|token_required`)
 	for _, m := range httpapi.Describe(s.Host.Registry.PublicMethods()).Methods {
 		try := func(who string, allowed bool, fields []string) {
 			a := s.Post(t, m.Name, "{}", fields...)

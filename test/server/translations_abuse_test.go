@@ -19,7 +19,7 @@ func TestTranslations_RequireReadAndWriteScopes(t *testing.T) {
 	writes := asBob("write")
 	b.translate(writes, text, "es").Want(t, 403, "read scope")
 	b.transcribe(writes, voice).Want(t, 403, "read scope")
-	b.translate(asBob("read"), text, "es").Want(t, 403, "scope write")
+	b.translate(asBob("read"), text, "es").Want(t, 403, "write scope")
 	b.wantRequests(t, 0)
 	b.translate(asBob("read", "write"), text, "es").Want(t, 200, "the mat")
 }

@@ -155,7 +155,7 @@ test('the AI SDK gets answers, whole and as a stream', async () => {
     [await stream.text, await stream.finishReason, (await stream.usage).outputTokens],
     [long, 'stop', 241],
   );
-  await assert.rejects(generateText({ model: sdk(model), prompt: 'miracle pills' }), /the reviewer has refused/);
+  await assert.rejects(generateText({ model: sdk(model), prompt: 'miracle pills' }), /the moderation model rejected/);
 });
 
 for (const ask of [generateText, streamText]) {
