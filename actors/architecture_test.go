@@ -52,14 +52,15 @@ var imports = map[string]string{
 	"actors/feature":               "actors/feature/ actors/entity",
 	"actors/feature/":              "actors/conversation actors/user actors/text actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
 	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                       // Only for tests: no package may import it.
-	"actors/host":                  "actors/entity actors/pb actors/policy actors/mutant",
+	"actors/host":                  "actors/entity actors/tenancy actors/pb actors/policy actors/mutant",
 	"actors/invoke":                "actors/entity",
 	"actors/mutant":                "",
 	"actors/mutant/mutanttest":     "actors/mutant", // Only for tests: no package may import it.
 	"actors/pb":                    "",
 	"actors/phonenumber":           "",
 	"actors/policy":                "actors/pb",
-	"actors/sim":                   "actors/entity actors/host actors/pb actors/policy storage actors/mutant",
+	"actors/sim":                   "actors/entity actors/tenancy actors/host actors/pb actors/policy storage actors/mutant",
+	"actors/tenancy":               "actors/entity actors/policy",
 	"actors/text":                  "actors/entity",
 	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 
@@ -93,16 +94,16 @@ var imports = map[string]string{
 	"internal/outbound":            "",
 	"internal/server":              anything,
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
+	"internal/service/assistants":  "actors/entity actors/tenancy internal/outbound actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
 	"internal/service/calendars":   "actors/entity actors/pb actors/conversation gateway/httpapi gateway/ratelimit",
-	"internal/service/console":     "actors/entity actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
+	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
 	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
-	"internal/service/files":       "actors/entity actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
+	"internal/service/files":       "actors/entity actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",
-	"internal/service/push":        "actors/entity actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
-	"internal/service/signin":      "actors/entity actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
-	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
-	"internal/service/webhooks":    "actors/entity actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
+	"internal/service/push":        "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
+	"internal/service/signin":      "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/phonenumber actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
+	"internal/service/translate":   "actors/entity actors/tenancy gateway/auth internal/outbound actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
+	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
 	"internal/workgroup":           "",
 
 	".":            "actors/entity internal/cli", // The package that the main of a server calls.

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
+	"kith/actors/policy"
 )
 
 // Activation is a loaded entity: its cached rows and its queued jobs.
@@ -18,7 +19,10 @@ type Activation struct {
 	held      map[sender][]*Job // jobs queued behind their sender's suspended job; only used by the running job
 	heldCount int               // total number of jobs in held
 
-	quotas quotaState // only used by the running job
+	// Only used by the running job.
+	quotas quotaState
+	policy *policy.Policy // as of the job's start; nil if the tenant was removed
+	budget *dailyBudget   // nil for the server's own entities
 
 	// Handle belongs to the scheduler: a PID or a queue.
 	Handle any
@@ -124,13 +128,16 @@ func (a *Activation) run(j *Job) bool {
 	c := a.core
 	a.memory.MarkDurable(a.durable.Load())
 	a.read = meteredReader{}
-	ref, began := a.Ref(), c.Clock.Elapsed()
-	env := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.anchor.Load().lags, Policy: c.policies[ref.Tenant]}
+	a.loadPolicy()
+	began := c.Clock.Elapsed()
+	env := entity.Env{Now: c.Now(), SystemTime: c.Clock.Now(), RestoredAt: c.RestoredAt, Lags: c.time.anchor.Load().lags, Policy: a.policy}
 	if j.asks != nil {
 		env.Answers = j.asks.answers
 	}
 	var out entity.Outcome
 	switch {
+	case a.policy == nil:
+		out = entity.Outcome{Err: errTenantNotServed, Version: a.memory.Version()}
 	case j.Refused():
 		out = *j.asks.refusal
 		out.Version = a.memory.Version()
@@ -160,7 +167,7 @@ func (a *Activation) run(j *Job) bool {
 		a.spend(&out)
 	}
 	ended := c.Clock.Elapsed()
-	if ended-began > slowStep {
+	if ended-began > slowStep && env.Policy != nil {
 		c.budgets.charge(j, env.Policy, ended-began, ended)
 	}
 	if j.took += ended - began; out.Asks != nil {
@@ -170,8 +177,8 @@ func (a *Activation) run(j *Job) bool {
 	if out.Err != nil && j.call != nil {
 		c.throttle.refund(j.call)
 	}
-	if b := c.dailyBudgets[ref.Tenant]; b != nil {
-		b.charge(j, &out, env.Now)
+	if a.budget != nil {
+		a.budget.charge(j, &out, env.Now)
 	}
 	it := commitItem{activation: a, job: j, out: out, at: env.Now.UnixMilli(), rowsRead: a.read.rows, bytesRead: a.read.bytes}
 	if j.asks != nil {
@@ -182,6 +189,14 @@ func (a *Activation) run(j *Job) bool {
 	return true
 }
 
+// loadPolicy looks up the tenant's policy. It runs once per Step, so that a Step never sees two policies.
+func (a *Activation) loadPolicy() {
+	c, t := a.core, a.Ref().Tenant
+	if p := c.Policy(t); p != a.policy {
+		a.policy, a.budget = p, c.dailyBudgets.Of(c.Served.Get(t))
+	}
+}
+
 // step runs a call within its caller's limits on time, pending tells and stored bytes.
 func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration) entity.Outcome {
 	c := a.core
@@ -190,7 +205,9 @@ func (a *Activation) step(call *entity.Call, env *entity.Env, now time.Duration)
 		return entity.Outcome{Err: c.overloaded(errProcessingTimeExceeded).Err, Version: a.memory.Version()}
 	}
 	env.Backlogged = told || c.outbox.backlogged(call)
-	env.Allowance = c.dailyBudgets[call.To.Tenant].allowance(call, env.Now)
+	if a.budget != nil {
+		env.Allowance = a.budget.allowance(call, env.Now)
+	}
 	return a.memory.Step(c.Registry, call, *env)
 }
 

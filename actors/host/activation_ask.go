@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
+	"kith/actors/policy"
 )
 
 const (
@@ -98,6 +99,7 @@ func (a *Activation) nextHeld(over *Job) *Job {
 type askRound struct {
 	activation *Activation
 	job        *Job
+	policy     *policy.Policy // of the Step that asked
 	asks       []*entity.PendingAsk
 	open       atomic.Int32 // outstanding answers: one for all local asks, plus one per external ask
 	over       atomic.Bool  // the job has been sent back to its entity
@@ -123,7 +125,7 @@ func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) 
 	j.asks.spent = max(j.asks.spent, spent)
 	j.asks.rows += a.read.rows
 	j.asks.bytes += a.read.bytes
-	r := &askRound{activation: a, job: j, asks: questions}
+	r := &askRound{activation: a, job: j, policy: a.policy, asks: questions}
 	if j.asks.rounds > maxRounds {
 		c.metrics.bounds.Inc()
 		c.Log.Error("step exceeded the limit on ask rounds", "method", j.method(), "rounds", maxRounds)
@@ -176,11 +178,11 @@ func (r *askRound) answer(questions []*entity.PendingAsk) {
 	watch := &watchdog{replica: c.Replica, began: began}
 	defer watch.end()
 	out := c.Registry.Answer(&r.read, questions, entity.Env{
-		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: c.policies[r.activation.Ref().Tenant], Online: c.Online, Rooms: c.Rooms, LastWrite: c.lastWrites.last, Incarnation: c.Storage.Incarnation(),
+		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: r.policy, Online: c.Online, Rooms: c.Rooms, LastWrite: c.lastWrites.last, Incarnation: c.Storage.Incarnation(),
 		Watchdog: watch,
 	})
 	if r.took = c.Clock.Elapsed() - began; r.took > slowStep {
-		c.budgets.charge(r.job, c.policies[r.activation.Ref().Tenant], r.took, began+r.took)
+		c.budgets.charge(r.job, r.policy, r.took, began+r.took)
 	}
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)

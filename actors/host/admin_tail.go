@@ -67,14 +67,15 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 	t.Missed = q.After < dropped
 	err = entity.ReadJournal(view, q.After, func(_ uint64, events []entity.JournalEntry) bool {
 		for _, e := range events {
-			if !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
+			pol := c.Policy(e.Ref.Tenant)
+			if pol == nil || !q.Wants(e.Ref.Tenant) || !c.watchable(e.Ref) {
 				continue
 			}
 			if len(t.Events) == maxTail {
 				t.Missed = true
 				return false
 			}
-			event, fault := c.Registry.EventAt(view, e, c.policies[e.Ref.Tenant])
+			event, fault := c.Registry.EventAt(view, e, pol)
 			if c.recordReadFault(e.Ref, fault); event != nil {
 				t.Events = append(t.Events, event)
 			}

@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // Storage is the store interface that a Core uses.
@@ -110,6 +111,11 @@ type Config struct {
 	OnTenantsChanged func()
 	// Tenants are the policies of the configured tenants, by name.
 	Tenants map[string]*policy.Policy
+	// Served holds all tenants, and can be updated at any time. NewReplica adds the configured tenants once
+	// they have numbers. If nil, NewReplica creates it.
+	Served *tenancy.Registry
+	// TenantSettings, if set, returns tenancy.Tenant.Settings for a configured tenant.
+	TenantSettings func(name string) any
 
 	// Fatal ends the process. It is called when storage has failed, because the server can
 	// no longer tell what is durable.

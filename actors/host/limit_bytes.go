@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // Daily storage budgets keep one account or tenant from filling the disk that all tenants share.
@@ -88,9 +89,9 @@ type AccountUsage struct {
 	Bytes int64
 }
 
-// BudgetUsage returns the use of each daily budget of a tenant, or nil if the tenant is not configured.
+// BudgetUsage returns the use of each daily budget of a tenant, or nil if the tenant is not served.
 func (c *Core) BudgetUsage(t entity.Tenant) (all []BudgetUsage) {
-	b := c.dailyBudgets[t]
+	b := c.dailyBudgets.Of(c.Served.Get(t))
 	if b == nil {
 		return nil
 	}
@@ -112,13 +113,21 @@ func (c *Core) BudgetUsage(t entity.Tenant) (all []BudgetUsage) {
 
 // dailyBudget counts the bytes that one tenant and its accounts have stored today.
 type dailyBudget struct {
-	policy *policy.Policy
-
 	mu       sync.Mutex // guards the fields below
-	day      int64      // since the Unix epoch
+	policy   *policy.Policy
+	day      int64 // since the Unix epoch
 	total    [resourceCount]int64
 	accounts map[uint64]accountCounters // by user number
 	refused  [resourceCount]int64       // commands rejected since startup
+}
+
+// dailyBudgetOf creates a tenant's budget, or applies a changed policy to it.
+func dailyBudgetOf(t *tenancy.Tenant, b *dailyBudget) *dailyBudget {
+	b = cmp.Or(b, new(dailyBudget))
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.policy = t.Policy
+	return b
 }
 
 type accountCounters struct {
@@ -227,7 +236,7 @@ func (b *dailyBudget) remaining(r resource, c *entity.Call, a accountCounters) (
 	return left, err
 }
 
-// limits returns the effective budgets in bytes; 0 means no limit.
+// limits returns the effective budgets in bytes; 0 means no limit. b.mu must be held.
 func (b *dailyBudget) limits(r resource) (account, tenant int64) {
 	account, tenant = int64(resources[r].account.Of(b.policy)), int64(resources[r].tenant.Of(b.policy))
 	if share := tenant / tenantShares; share > 0 {
@@ -249,24 +258,47 @@ func (b *dailyBudget) evictSmallAccounts() {
 	})
 }
 
-// register adds the metrics of a tenant's budgets.
-func (b *dailyBudget) register(to prometheus.Registerer, tenant string, now func() time.Time) {
-	read := func(n *int64) func() float64 {
-		return func() float64 {
-			b.lock(now())
-			defer b.mu.Unlock()
-			return float64(*n)
+var (
+	budgetLabels  = []string{"tenant", "resource"}
+	budgetUsed    = prometheus.NewDesc("kith_budget_used_bytes", "Bytes that this node has counted against a tenant's daily budget since midnight UTC.", budgetLabels, nil)
+	budgetLimit   = prometheus.NewDesc("kith_budget_limit_bytes", "A tenant's daily budget; 0 means no limit.", budgetLabels, nil)
+	budgetRefused = prometheus.NewDesc("kith_budget_refused_total", "Commands rejected by the daily budget of an account or a tenant.", budgetLabels, nil)
+)
+
+// budgetCollector exports the daily budgets. Of the tenants that share a label, it reports the usage of
+// the one that is closest to its limit, so that an alert on the ratio covers them all.
+type budgetCollector struct{ *Replica }
+
+// Describe implements prometheus.Collector.
+func (budgetCollector) Describe(to chan<- *prometheus.Desc) {
+	to <- budgetUsed
+	to <- budgetLimit
+	to <- budgetRefused
+}
+
+// Collect implements prometheus.Collector.
+func (c budgetCollector) Collect(to chan<- prometheus.Metric) {
+	all := map[[2]string]struct{ used, limit, refused float64 }{}
+	for _, t := range c.Served.All() {
+		if t.Label() == tenancy.OtherLabel && c.dailyBudgets.IfUsed(t) == nil {
+			continue
 		}
+		b := c.dailyBudgets.Of(t)
+		b.lock(c.Now())
+		for r := range resourceCount {
+			labels := [2]string{t.Label(), resources[r].name}
+			s, used := all[labels], float64(b.total[r])
+			if _, limit := b.limits(r); s.limit == 0 || limit > 0 && used/float64(limit) > s.used/s.limit {
+				s.used, s.limit = used, float64(limit)
+			}
+			s.refused += float64(b.refused[r])
+			all[labels] = s
+		}
+		b.mu.Unlock()
 	}
-	for r := range resourceCount {
-		labels := prometheus.Labels{"tenant": tenant, "resource": resources[r].name}
-		_, limit := b.limits(r)
-		to.MustRegister(
-			prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_budget_used_bytes", ConstLabels: labels,
-				Help: "Bytes that this node has counted against a tenant's daily budget since midnight UTC."}, read(&b.total[r])),
-			prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_budget_limit_bytes", ConstLabels: labels,
-				Help: "A tenant's daily budget; 0 means no limit."}, read(&limit)),
-			prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "kith_budget_refused_total", ConstLabels: labels,
-				Help: "Commands rejected by the daily budget of an account or a tenant."}, read(&b.refused[r])))
+	for labels, s := range all {
+		to <- prometheus.MustNewConstMetric(budgetUsed, prometheus.GaugeValue, s.used, labels[:]...)
+		to <- prometheus.MustNewConstMetric(budgetLimit, prometheus.GaugeValue, s.limit, labels[:]...)
+		to <- prometheus.MustNewConstMetric(budgetRefused, prometheus.CounterValue, s.refused, labels[:]...)
 	}
 }

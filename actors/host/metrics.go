@@ -59,9 +59,7 @@ func (r *Replica) Register(to prometheus.Registerer) {
 		gauge("kith_host_consumer_lag", "Commits by which a consumer is behind its latest event.", prometheus.Labels{"consumer": name},
 			func(c *Core) float64 { return c.consumers.byName[name].behind() })
 	}
-	for name, t := range r.numbers {
-		r.dailyBudgets[t].register(to, name, r.Now)
-	}
+	to.MustRegister(budgetCollector{r})
 	if r.indexer != nil {
 		r.indexer.register(to)
 	}

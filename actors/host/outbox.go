@@ -154,7 +154,7 @@ func (o *outbox) deliver(t *entity.Tell) {
 		o.holdUnknown(t)
 	case t.Call.Method == nil && !t.Call.To.IsExternal():
 		o.deadLetter(t, "this server cannot read the request")
-	case o.core.policies[t.Call.To.Tenant] == nil:
+	case o.core.Policy(t.Call.To.Tenant) == nil:
 		o.deadLetter(t, "the tenant is not configured")
 	case t.Call.To.IsExternal():
 		o.retryConsumer(t)
@@ -208,7 +208,12 @@ func (o *outbox) retryConsumer(t *entity.Tell) {
 // downtime or a replay.
 func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	c := o.core
-	giveUp := TaskRetryWindow.Of(c.policies[t.From.Tenant])
+	pol := c.Policy(t.From.Tenant)
+	if pol == nil { // The tenant was removed during the delivery.
+		o.remove(t, t.Done())
+		return
+	}
+	giveUp := TaskRetryWindow.Of(pol)
 	if now := c.Now(); t.At.After(now) {
 		t.At = now // The clock was ahead when it was stored.
 	}
@@ -408,7 +413,7 @@ func (o *outbox) next(gone *entity.Tell) {
 			return
 		}
 	}
-	if o.core.policies[gone.Call.To.Tenant] != nil && !gone.Call.To.IsExternal() {
+	if o.core.Policy(gone.Call.To.Tenant) != nil && !gone.Call.To.IsExternal() {
 		o.core.post(gone.Call.To, &Job{tell: gone, clearsInbox: true}, 0)
 	}
 }

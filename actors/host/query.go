@@ -49,7 +49,7 @@ func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool
 
 // WithView runs look in the query pool with a View of the user's own entity, and waits for it to return.
 func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity.Error {
-	policy := r.policies[who.Tenant]
+	policy := r.Policy(who.Tenant)
 	if policy == nil {
 		return errTenantNotServed
 	}
@@ -90,7 +90,7 @@ func (r *Replica) runNextRead() {
 // another goroutine, in the order of refs. gone may be nil; if it returns true, the viewer
 // has disconnected and nothing is read.
 func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entity.Ref, done func([]entity.Position)) {
-	policy := r.policies[viewer.Tenant]
+	policy := r.Policy(viewer.Tenant)
 	fail := func(err *entity.Error) {
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
@@ -121,7 +121,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 // Replay reads at most limit events of a log after a seq, as one viewer may see them. It
 // calls done from another goroutine. For gone, see Positions.
 func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
-	policy := r.policies[viewer.Tenant]
+	policy := r.Policy(viewer.Tenant)
 	if policy == nil || ref.Tenant != viewer.Tenant {
 		done(entity.Page{Err: entity.ErrLogNotFound})
 		return

@@ -29,7 +29,7 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 	fail := func(err *entity.Error) {
 		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
 	}
-	pol := r.policies[viewer.Tenant]
+	pol := r.Policy(viewer.Tenant)
 	if pol == nil {
 		fail(errTenantNotServed)
 		return

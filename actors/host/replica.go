@@ -7,26 +7,26 @@ import (
 	"maps"
 	"runtime/debug"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 )
 
 // A Replica is the read side of a node. It serves queries, maintains the index, and publishes durable
 // events.
 type Replica struct {
 	Config
-	policies map[entity.Tenant]*policy.Policy
-	numbers  map[string]entity.Tenant
-	core     atomic.Pointer[Core] // nil unless this node is the leader
+	core atomic.Pointer[Core] // nil unless this node is the leader
 
-	inFlight       atomic.Int64                   // queries not yet answered, and calls not yet accepted or rejected
-	slow           atomic.Int64                   // number of slow queries running
-	published      atomic.Uint64                  // the revision of the last commit whose events have all been published
-	journaled      atomic.Uint64                  // the last commit with a row in the journal
-	dailyBudgets   map[entity.Tenant]*dailyBudget // not in the Core, so that a re-elected leader keeps its counters
+	inFlight       atomic.Int64               // queries not yet answered, and calls not yet accepted or rejected
+	slow           atomic.Int64               // number of slow queries running
+	published      atomic.Uint64              // the revision of the last commit whose events have all been published
+	journaled      atomic.Uint64              // the last commit with a row in the journal
+	dailyBudgets   *tenancy.Slot[dailyBudget] // not in the Core, so that a re-elected leader keeps its counters
 	heads          headCache
 	queue          fairQueue
 	lastWrites     lastWrites
@@ -52,7 +52,8 @@ func NewReplica(cfg Config) (*Replica, error) {
 	if cfg.Listener == nil {
 		cfg.Listener = nopListener{}
 	}
-	r := &Replica{Config: cfg, metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
+	cfg.Served = cmp.Or(cfg.Served, new(tenancy.Registry))
+	r := &Replica{Config: cfg, dailyBudgets: tenancy.NewSlot(dailyBudgetOf), metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
 	view := cfg.Storage.Snapshot()
 	defer r.closeView(view)
 	revision, last, err := entity.ReadRevision(view)
@@ -77,16 +78,21 @@ type nopListener struct{}
 func (nopListener) Published(*entity.Event) {}
 func (nopListener) Released()               {}
 
-// numberTenants gives each configured tenant a number, which never changes.
-func (r *Replica) numberTenants(view entity.Reader, revision uint64) (err error) {
-	var writes []entity.Write
-	if r.numbers, writes, err = NumberTenants(view, r.RetentionHashes()); err != nil {
+// numberTenants gives each configured tenant a number, which never changes, and starts serving it.
+func (r *Replica) numberTenants(view entity.Reader, revision uint64) error {
+	numbers, writes, err := NumberTenants(view, r.RetentionHashes())
+	if err != nil {
 		return err
 	}
-	r.policies, r.dailyBudgets = map[entity.Tenant]*policy.Policy{}, map[entity.Tenant]*dailyBudget{}
-	for name, t := range r.numbers {
-		r.policies[t], r.dailyBudgets[t] = r.Tenants[name], &dailyBudget{policy: r.Tenants[name]}
+	var configured []*tenancy.Tenant
+	for name, number := range numbers {
+		t := &tenancy.Tenant{Name: name, Number: number, Policy: r.Tenants[name]}
+		if r.TenantSettings != nil {
+			t.Settings = r.TenantSettings(name)
+		}
+		configured = append(configured, t)
 	}
+	r.Served.Update(configured, nil)
 	if len(writes) > 0 || revision == 0 { // A tenant or store that looks new may have lost its node rows.
 		err = entity.CheckNode(view)
 	}
@@ -130,22 +136,35 @@ func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[str
 	return numbers, writes, nil
 }
 
-// Tenant returns the number of a configured tenant.
+// Tenant returns the number of the tenant with a name.
 func (r *Replica) Tenant(name string) (entity.Tenant, bool) {
-	t, ok := r.numbers[name]
-	return t, ok
+	if t := r.Served.Named(name); t != nil && name != "" {
+		return t.Number, true
+	}
+	return 0, false
 }
 
-// Policy returns the policy of a tenant, or nil if it is not configured.
-func (r *Replica) Policy(t entity.Tenant) *policy.Policy { return r.policies[t] }
+// Policy returns the current policy of a tenant, or nil if it is not served. Tenant 0 owns the server's own
+// entities, and has the standard profile.
+func (r *Replica) Policy(t entity.Tenant) *policy.Policy {
+	if t == 0 {
+		return serverPolicy()
+	}
+	return r.Served.Policy(t)
+}
 
-// policyOf returns the policy for a call, or nil if the tenant is not configured or the call crosses
+var serverPolicy = sync.OnceValue(func() *policy.Policy {
+	p, _ := policy.Profile("standard") // The profile always exists.
+	return &p
+})
+
+// policyOf returns the policy for a call, or nil if the tenant is not served or the call crosses
 // tenants.
 func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	if call.To.Tenant != call.Caller.Tenant {
 		return nil
 	}
-	return r.policies[call.To.Tenant]
+	return r.Policy(call.To.Tenant)
 }
 
 // publishAll passes durable events, or signals, to the listener.

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/tenancy"
 )
 
 // sweeper deletes data that entity timers do not cover: old dead letters, stale inbox rows, and data whose
@@ -20,6 +22,9 @@ type sweeper struct {
 	cursor  []byte
 	running atomic.Int64                  // entities that are being swept
 	since   atomic.Pointer[time.Duration] // Clock.Elapsed when the full sweep started; nil if none is running
+
+	version uint64                            // of Config.Served when seen was updated
+	seen    map[entity.Tenant]*tenancy.Tenant // for detecting changes
 
 	lastDeadLetterSweep time.Duration // in Clock.Elapsed time
 
@@ -47,19 +52,78 @@ func (s *sweeper) start(view entity.Reader) error {
 	}
 	c := s.core
 	s.inboxScan.First = uint16(c.revision % entity.Shards) // Vary the start, so that frequent restarts still cover all shards.
+	s.version, s.seen = c.Served.Version(), map[entity.Tenant]*tenancy.Tenant{}
 	var writes []entity.Write
-	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
-		t := c.numbers[name]
-		if lives, known := swept[t]; known && lives != c.Registry.RetentionHash(c.policies[t]) {
-			s.tenants, writes = append(s.tenants, t), append(writes, entity.TenantRow(name, t, 0))
+	for _, t := range c.Served.All() {
+		s.seen[t.Number] = t
+		if hash, known := swept[t.Number]; (known || t.Stored) && hash != c.Registry.RetentionHash(t.Policy) {
+			writes = append(writes, s.schedule(t))
 		}
 	}
 	if len(writes) == 0 {
 		return nil
 	}
-	now := c.Clock.Elapsed()
-	s.since.Store(&now)
 	return c.commit(writes)
+}
+
+// sweptRow returns the write that stores a tenant's retention hash, which is 0 during a sweep. A stored
+// tenant's row is keyed by its number, because its name can be reused.
+func sweptRow(t *tenancy.Tenant, hash uint64) entity.Write {
+	if t.Stored {
+		return entity.TenantRow(fmt.Sprint("#", t.Number), t.Number, hash)
+	}
+	return entity.TenantRow(t.Name, t.Number, hash)
+}
+
+// schedule queues a full sweep of a tenant, replacing any unfinished one. The caller must commit the write.
+func (s *sweeper) schedule(t *tenancy.Tenant) entity.Write {
+	s.dequeue(t.Number)
+	s.tenants = append(s.tenants, t.Number)
+	s.since.CompareAndSwap(nil, new(s.core.Clock.Elapsed()))
+	return sweptRow(t, 0)
+}
+
+// dequeue ends a tenant's full sweep, if it has one.
+func (s *sweeper) dequeue(t entity.Tenant) {
+	switch i := slices.Index(s.tenants, t); {
+	case i == 0:
+		s.tenants, s.shard, s.cursor = s.tenants[1:], 0, nil
+	case i > 0:
+		s.tenants = slices.Delete(s.tenants, i, i+1)
+	}
+}
+
+// followTenants handles the tenants that were added, changed or removed since the last tick.
+func (s *sweeper) followTenants() {
+	c := s.core
+	version := c.Served.Version()
+	if version == s.version {
+		return
+	}
+	s.version = version
+	for shard := range uint16(entity.Shards) {
+		c.timers.noteDue(shard, 0) // A tenant's timers are skipped while it is not served.
+	}
+	var writes []entity.Write
+	for _, t := range c.Served.All() {
+		old := s.seen[t.Number]
+		s.seen[t.Number] = t
+		// After several changes, a policy in between may have had another retention.
+		if old == nil || t.PolicyChanges() > old.PolicyChanges()+1 ||
+			t.Policy != old.Policy && c.Registry.RetentionHash(t.Policy) != c.Registry.RetentionHash(old.Policy) {
+			writes = append(writes, s.schedule(t))
+		}
+	}
+	for _, number := range slices.Sorted(maps.Keys(s.seen)) {
+		if t := s.seen[number]; t.Stored && c.Served.Get(number) == nil {
+			s.dequeue(number)
+			delete(s.seen, number)
+			writes = append(writes, entity.Write{Key: sweptRow(t, 0).Key})
+		}
+	}
+	if len(writes) > 0 {
+		c.enqueueWrites(0, commitItem{out: entity.Outcome{Writes: writes}})
+	}
 }
 
 // retentionLag returns how far the deletion of expired data may be behind schedule. It considers all
@@ -77,12 +141,16 @@ func (c *Core) retentionLag() (late time.Duration) {
 }
 
 func (s *sweeper) tick() {
-	if len(s.tenants) > 0 && s.running.Load() == 0 {
-		if err := s.next(); err != nil {
+	s.followTenants()
+	for i := 0; i < sweptPerTick && len(s.tenants) > 0 && s.running.Load() == 0; i++ {
+		done, err := s.next()
+		if err != nil {
 			s.core.metrics.unreadable.Inc()
 			s.core.Log.Error("failed to sweep tenant; idle entities may retain expired data", "error", err)
-			s.tenants, s.shard, s.cursor = s.tenants[1:], 0, nil
+		} else if !done {
+			break
 		}
+		s.dequeue(s.tenants[0])
 	}
 	if len(s.tenants) == 0 {
 		s.since.Store(nil)
@@ -102,12 +170,17 @@ func (s *sweeper) tick() {
 
 // next sweeps the next batch of the first tenant's entities. After the last batch, it stores the tenant's
 // new retention hash.
-func (s *sweeper) next() error {
-	c, tenant := s.core, s.tenants[0]
+func (s *sweeper) next() (done bool, _ error) {
+	c, t := s.core, s.seen[s.tenants[0]]
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
+	// Wait until the cleared hash is durable, so that the view has the entities created before the change.
+	cleared := sweptRow(t, 0)
+	if val, _, err := view.Get(cleared.Key); err != nil || !bytes.Equal(val, cleared.Val) {
+		return false, err
+	}
 	for left := sweptPerTick; s.shard < entity.Shards; s.shard++ {
-		err := entity.Entities(view, s.shard, tenant, s.cursor, func(ref entity.Ref, next []byte) bool {
+		err := entity.Entities(view, s.shard, t.Number, s.cursor, func(ref entity.Ref, next []byte) bool {
 			s.cursor = next
 			s.running.Add(1)
 			c.post(ref, &Job{isSweep: true, done: func(entity.Result) { s.running.Add(-1) }}, 0)
@@ -115,20 +188,15 @@ func (s *sweeper) next() error {
 			return left > 0
 		})
 		if err != nil || left == 0 {
-			return err
+			return false, err
 		}
 		s.cursor = nil
 	}
 	if s.running.Load() > 0 {
-		return nil // Wait until the last sweeps are durable.
+		return false, nil // Wait until the last sweeps are durable.
 	}
-	for name, t := range c.numbers {
-		if t == tenant {
-			c.enqueueWrites(0, commitItem{out: entity.Outcome{Writes: []entity.Write{entity.TenantRow(name, t, c.Registry.RetentionHash(c.policies[t]))}}})
-		}
-	}
-	s.tenants, s.shard = s.tenants[1:], 0
-	return nil
+	c.enqueueWrites(0, commitItem{out: entity.Outcome{Writes: []entity.Write{sweptRow(t, c.Registry.RetentionHash(t.Policy))}}})
+	return true, nil
 }
 
 // sweepInboxes scans the store once per startup, and deletes inbox rows whose tells have left the outbox.
@@ -141,7 +209,7 @@ func (s *sweeper) sweepInboxes() error {
 	view := c.Storage.Snapshot()
 	defer c.closeView(view)
 	return s.inboxScan.Next(view, seeksPerTick, func(t *entity.Tell) {
-		if c.policies[t.Call.To.Tenant] != nil && !c.outbox.holds(t) {
+		if c.Policy(t.Call.To.Tenant) != nil && !c.outbox.holds(t) {
 			c.post(t.Call.To, &Job{tell: t, clearsInbox: true}, 0)
 		}
 	})
@@ -155,7 +223,7 @@ func (s *sweeper) sweepDeadLetters() error {
 	for shard := range uint16(entity.Shards) {
 		var writes []entity.Write
 		err := entity.ReadDeadLetters(view, shard, func(p entity.DeadLetter) bool {
-			policy := c.policies[p.From.Tenant]
+			policy := c.Policy(p.From.Tenant)
 			if policy != nil && c.Now().Sub(p.ParkedAt) >= entity.DeadLetterTTL.Of(policy) {
 				writes = append(writes, p.Delete())
 			}

@@ -76,7 +76,7 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 	defer c.closeView(view)
 	for shard := uint16(0); shard < entity.Shards && !left; shard++ {
 		_, _ = entity.DueTimers(view, shard, at, func(d entity.DueTimer) bool { // tick reports errors.
-			left = c.policies[d.Ref.Tenant] != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
+			left = c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
 			return !left
 		})
 	}
@@ -149,7 +149,7 @@ func (t *timerRunner) refireSome() {
 	for ; t.shard < entity.Shards && room > 0; t.shard++ {
 		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.DueTimer) bool {
 			t.last = &d
-			if c.policies[d.Ref.Tenant] != nil && c.Registry.HasTimerMethod(&d) && t.begin(&d) {
+			if c.Policy(d.Ref.Tenant) != nil && c.Registry.HasTimerMethod(&d) && t.begin(&d) {
 				c.post(d.Ref, &Job{due: &d}, 0)
 				room--
 			}
@@ -191,7 +191,7 @@ func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 	defer c.closeView(view)
 	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
 	next, err := entity.DueTimers(view, shard, now, func(d entity.DueTimer) bool {
-		if c.policies[d.Ref.Tenant] == nil {
+		if c.Policy(d.Ref.Tenant) == nil {
 			return true
 		}
 		if !c.Registry.HasTimerMethod(&d) {

@@ -16,13 +16,6 @@ type Submitter interface {
 	Submit(call *entity.Call, done func(entity.Result))
 }
 
-// A Node is a Submitter that can also look up tenants.
-type Node interface {
-	Submitter
-	// Tenant returns the number of a configured tenant.
-	Tenant(name string) (entity.Tenant, bool)
-}
-
 // Future receives the single result of a started call. It may be abandoned.
 type Future <-chan entity.Result
 

@@ -1,6 +1,9 @@
 package policy
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Terms lists the versions of a tenant's terms of service, oldest first.
 type Terms []TermsVersion
@@ -15,7 +18,20 @@ type TermsVersion struct {
 }
 
 // A TermsText is the text of a version in one language, in Markdown.
-type TermsText struct{ Language, Text string }
+type TermsText struct {
+	Language string
+	Text     string // may contain {{stored}}; shared between tenants
+	// Inventory, if not nil, returns the tenant's replacement for {{stored}}.
+	Inventory func() string
+}
+
+// Markdown returns the text that users see.
+func (t TermsText) Markdown() string {
+	if t.Inventory == nil {
+		return t.Text
+	}
+	return strings.ReplaceAll(t.Text, "{{stored}}", t.Inventory())
+}
 
 // Current returns the version that applies at a time, or nil.
 func (t *Terms) Current(now time.Time) (current *TermsVersion) {

@@ -73,7 +73,7 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 			hash: hash, caller: t.caller, keyStatus: t.lease.KeyStatus,
 			issued: t.lease.Issued, expires: t.lease.Expires.UnixMilli(), until: t.until.UnixMilli(), born: t.lease.Born, phone: t.lease.Phone,
 		})
-	case ok:
+	case ok && err != ErrTenantSuspended && err != ErrTokenTenantUnknown: // A new token would not help with these.
 		err = ErrExpired
 	}
 	return t.caller, t.lease, err

@@ -56,7 +56,7 @@ func TestCache_EvictsLeastRecent(t *testing.T) {
 		t.Fatalf("%d and %d tokens, want 2", len(c.byHash), n)
 	}
 	// With a verifier that has no keys, only cached tokens are accepted.
-	c.verifier, _ = NewVerifier(nil, fx.verifier.now)
+	clear(fx.tenants)
 	verify(0)
 	verify(2)
 	if _, _, err := c.Verify(tokens[1]); err == nil {

@@ -20,6 +20,8 @@ var (
 		"the token's signature is not valid; check the signing key")
 	ErrTokenTenantUnknown = entity.DefineError(entity.Unauthorized, "token_tenant_unknown",
 		"the token's tenant does not exist on this server")
+	ErrTenantSuspended = entity.DefineError(entity.Denied, "tenant_suspended",
+		"this app is suspended; contact the server's operator")
 	errTokenHeaderInvalid = entity.DefineError(entity.Unauthorized, "token_header_invalid",
 		"the token's {header} header {requirement}")
 	errTokenClaimInvalid = entity.DefineError(entity.Unauthorized, "token_claim_invalid",

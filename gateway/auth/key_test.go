@@ -2,6 +2,7 @@ package auth
 
 import (
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/base64"
@@ -12,8 +13,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"crypto/ed25519"
 
 	"github.com/golang-jwt/jwt/v5"
 
@@ -159,8 +158,8 @@ func TestJWKS_SelectsByKeyID(t *testing.T) {
 	if len(keys) != 3 {
 		t.Fatalf("%d keys, want 3", len(keys))
 	}
-	v, err := NewVerifier([]Tenant{{Name: "beta", Number: 2, Keys: keys, Policy: &fx.policy}}, fx.verifier.now)
-	must(t, err)
+	fx.put(t, Tenant{Name: "beta", Number: 2, Keys: keys, Policy: &fx.policy})
+	v := fx.verifier
 	beta := claims("tenant", "beta")
 	for name, token := range map[string]string{
 		"o": sign(t, jwt.SigningMethodEdDSA, fx.beta, beta, "kid", "o"),

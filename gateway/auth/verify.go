@@ -6,8 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -31,13 +29,15 @@ const maxUnixSeconds = 253402300799
 // Renewable reports whether a client can recover from err by getting a new token.
 func Renewable(err *entity.Error) bool { return err == ErrExpired || err == ErrUnknownKey }
 
-// A Tenant contains the settings that a Verifier needs to check one tenant's tokens.
+// A Tenant contains the settings that a Verifier needs to check one tenant's tokens. Create it with
+// NewTenant.
 type Tenant struct {
-	Name     string        // matches the "tenant" claim
-	Number   entity.Tenant // identifies the tenant in entity refs
-	Audience string        // required in the "aud" claim; if empty, the claim is ignored
-	Keys     []Key         // at least one
-	Policy   *policy.Policy
+	Name      string        // matches the "tenant" claim
+	Number    entity.Tenant // identifies the tenant in entity refs
+	Audience  string        // required in the "aud" claim; if empty, the claim is ignored
+	Keys      []Key         // at least one
+	Policy    *policy.Policy
+	Suspended bool // valid tokens fail with ErrTenantSuspended
 }
 
 // A Lease describes a verified token. A connection opened with the token may stay open until the lease
@@ -67,6 +67,7 @@ func Required(reply proto.Message) *entity.Error {
 
 // A Verifier checks tokens. It is safe for concurrent use.
 type Verifier struct {
+	find   func(name string) *Tenant
 	now    func() time.Time
 	parser *jwt.Parser
 
@@ -76,102 +77,71 @@ type Verifier struct {
 	Latest func() time.Time
 	// OnPersonalID, if not nil, is called when a token uses an email address or a phone number as its user
 	// id. Set it before the first call to Verify.
-	OnPersonalID func(tenant string)
-
-	replaceMu sync.Mutex               // held by Replace
-	tenants   atomic.Pointer[[]Tenant] // sorted by name; immutable, replaced as a whole
+	OnPersonalID func(entity.Tenant)
 }
 
-// NewVerifier returns a Verifier for the tokens of tenants. It reads the time from now.
-func NewVerifier(tenants []Tenant, now func() time.Time) (*Verifier, error) {
-	v := &Verifier{
-		now: now,
+// NewVerifier returns a Verifier that reads the time from now. find returns the tenant with a name, or nil.
+// It receives an empty name for a token without a "tenant" claim.
+func NewVerifier(find func(name string) *Tenant, now func() time.Time) *Verifier {
+	return &Verifier{
+		find: find, now: now,
 		parser: jwt.NewParser(
 			jwt.WithValidMethods([]string{EdDSA, HS256, RS256, ES256}),
 			jwt.WithStrictDecoding(),
 			jwt.WithoutClaimsValidation(), // checkTimes and caller validate the claims with better errors.
 		),
 	}
-	var all []Tenant
-	for _, t := range tenants {
-		i, twice := find(all, t.Name)
-		if twice {
-			return nil, fmt.Errorf("tenant %q is listed twice", t.Name)
-		}
-		if err := t.check(all); err != nil {
-			return nil, err
-		}
-		t.Keys = slices.Clone(t.Keys)
-		for i := range t.Keys {
-			t.Keys[i].keyStatus = &KeyStatus{own: t.Keys[i].own}
-		}
-		all = slices.Insert(all, i, t)
-	}
-	v.tenants.Store(&all)
-	return v, nil
 }
 
-// find returns the index of a tenant, or where to insert it.
-func find(tenants []Tenant, name string) (int, bool) {
-	return slices.BinarySearchFunc(tenants, name, func(t Tenant, name string) int { return strings.Compare(t.Name, name) })
-}
-
-// check rejects ambiguous keys. It also rejects an HS256 secret shared with another tenant, because either
-// tenant could forge tokens for the other's users.
-func (t Tenant) check(others []Tenant) error {
+// NewTenant returns a copy of t that is ready for a Verifier, or an error if its keys are unusable or
+// ambiguous. old is the tenant's previous version, or nil. Call old.Retire once the Verifier finds the
+// result, so that no new connection can use a revoked key.
+func NewTenant(t Tenant, old *Tenant) (*Tenant, error) {
 	if err := checkKeys(t.Keys); err != nil {
-		return fmt.Errorf("tenant %q: %w", t.Name, err)
+		return nil, err
 	}
-	for _, other := range others {
-		if other.Name != t.Name && SharedSecret(t.Keys, other.Keys) {
-			return fmt.Errorf("tenants %q and %q have the same secret for HS256, so each could sign tokens for the other's users", other.Name, t.Name)
+	var kept []Key
+	if old != nil && t.Audience == old.Audience && !t.Suspended {
+		kept = old.Keys
+	}
+	t.Keys = slices.Clone(t.Keys)
+	for i := range t.Keys {
+		k := &t.Keys[i]
+		k.keyStatus = &KeyStatus{own: k.own}
+		if known := slices.IndexFunc(kept, k.same); known >= 0 {
+			k.keyStatus = kept[known].keyStatus
+		}
+	}
+	return &t, nil
+}
+
+// Retire revokes the keys that next no longer has, which closes the connections that use their tokens, and
+// returns their number. It revokes all keys if next is nil, is suspended or has another audience.
+func (t *Tenant) Retire(next *Tenant) (revoked int) {
+	for _, k := range t.Keys {
+		if next == nil || !slices.ContainsFunc(next.Keys, func(now Key) bool { return now.keyStatus == k.keyStatus }) {
+			k.keyStatus.Revoke()
+			revoked++
+		}
+	}
+	return revoked
+}
+
+// SecretOwners maps HS256 secrets to tenant names. Tenants must not share a secret, because each could
+// forge tokens for the other's users. They can share a public key, which cannot sign.
+type SecretOwners map[string]string
+
+// Claim records a tenant's secrets. It returns an error if another tenant has claimed one of them.
+func (o SecretOwners) Claim(tenant string, keys []Key) error {
+	for _, k := range keys {
+		if secret, ok := k.material.([]byte); ok {
+			if other := o[string(secret)]; other != "" && other != tenant {
+				return fmt.Errorf("hs256 has the same secret as tenant %s, so either tenant could forge the other's tokens", other)
+			}
+			o[string(secret)] = tenant
 		}
 	}
 	return nil
-}
-
-// SharedSecret reports whether both sets contain the same HS256 secret. A shared public
-// key is allowed: only the owner of its private key can sign with it, not the tenants.
-func SharedSecret(some, others []Key) bool {
-	return slices.ContainsFunc(some, func(k Key) bool {
-		return k.Algorithm == HS256 && slices.ContainsFunc(others, k.equal)
-	})
-}
-
-// Replace updates a tenant's keys and audience, and returns the number of keys added and removed. Removed
-// keys are revoked, which closes the connections that use their tokens. Changing the audience revokes all
-// previous keys, so clients must reconnect. On error, nothing changes.
-func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
-	v.replaceMu.Lock()
-	defer v.replaceMu.Unlock()
-	all := slices.Clone(*v.tenants.Load())
-	i, ok := find(all, t.Name)
-	if !ok {
-		return 0, 0, fmt.Errorf("unknown tenant %q", t.Name)
-	}
-	if err := t.check(all); err != nil {
-		return 0, 0, err
-	}
-	old := all[i]
-	t.Keys = slices.Clone(t.Keys)
-	for n := range t.Keys {
-		k := &t.Keys[n]
-		if known := slices.IndexFunc(old.Keys, k.same); known >= 0 && t.Audience == old.Audience {
-			k.keyStatus = old.Keys[known].keyStatus
-			continue
-		}
-		k.keyStatus = &KeyStatus{own: k.own}
-		added++
-	}
-	all[i] = t
-	v.tenants.Store(&all) // Store before revoking, so that no new connection uses a removed key.
-	for _, k := range old.Keys {
-		if !slices.ContainsFunc(t.Keys, func(now Key) bool { return now.keyStatus == k.keyStatus }) {
-			k.keyStatus.Revoke()
-			gone++
-		}
-	}
-	return added, gone, nil
 }
 
 // checkKeys returns an error if a key is unusable or if a token could match two keys.
@@ -192,8 +162,9 @@ func checkKeys(keys []Key) error {
 	return nil
 }
 
-// Verify checks a token and returns its caller and lease. It returns ErrExpired for an expired token, and
-// another Unauthorized error for any other invalid token. Errors never contain any part of the token.
+// Verify checks a token and returns its caller and lease. It returns ErrExpired for an expired token,
+// another Unauthorized error for any other invalid token, and ErrTenantSuspended for a suspended tenant.
+// Errors never contain any part of the token.
 func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	t, err := v.verify(token)
 	return t.caller, t.lease, err
@@ -239,12 +210,15 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 	if refused != nil {
 		return verifiedToken{}, refused
 	}
+	if tenant.Suspended {
+		return verifiedToken{}, ErrTenantSuspended
+	}
 	caller, refused := tenant.caller(claims)
 	if refused != nil {
 		return verifiedToken{}, refused
 	}
 	if _, number := phonenumber.Parse(caller.User); v.OnPersonalID != nil && (number || strings.Contains(caller.User, "@")) {
-		v.OnPersonalID(tenant.Name)
+		v.OnPersonalID(tenant.Number)
 	}
 	born, refused := birthDate(claims)
 	if refused != nil {
@@ -283,20 +257,18 @@ func parserError(err error) *entity.Error {
 // tenant returns the tenant named in claims. The claims are not verified yet, so the result only selects
 // the keys to verify the token with.
 func (v *Verifier) tenant(claims jwt.MapClaims) (*Tenant, error) {
-	all := *v.tenants.Load()
-	name, ok, err := stringClaim(claims, "tenant")
-	switch {
-	case err != nil:
+	name, named, err := stringClaim(claims, "tenant")
+	if err != nil {
 		return nil, err
-	case !ok && len(all) != 1:
+	}
+	switch t := v.find(name); {
+	case t == nil && !named:
 		return nil, errTokenClaimInvalid.With("tenant", "is required, because this server has several tenants")
-	case !ok:
-		return &all[0], nil
+	case t == nil, named && name == "":
+		return nil, ErrTokenTenantUnknown
+	default:
+		return t, nil
 	}
-	if i, ok := find(all, name); ok {
-		return &all[i], nil
-	}
-	return nil, ErrTokenTenantUnknown
 }
 
 // key selects the key that verifies token. It matches on the key id first, and falls back to the algorithm

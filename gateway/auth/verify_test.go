@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -27,6 +28,7 @@ var start = time.Unix(1_800_000_000, 0)
 
 // fixture has two tenants with keys of every type. Tenant alpha has an audience.
 type fixture struct {
+	tenants  map[string]*Tenant
 	now      time.Time
 	verifier *Verifier
 	policy   policy.Policy
@@ -70,12 +72,25 @@ func newFixture(t testing.TB) *fixture {
 	must(t, err)
 	e, err := publicKey("e", fx.ec.Public())
 	must(t, err)
-	fx.verifier, err = NewVerifier([]Tenant{
+	fx.tenants = map[string]*Tenant{}
+	fx.verifier = NewVerifier(func(name string) *Tenant { return fx.tenants[name] }, func() time.Time { return fx.now })
+	for _, tenant := range []Tenant{
 		{Name: "alpha", Number: 1, Audience: "kith", Keys: []Key{OwnKey(fx.alpha), rotated, secret}, Policy: &fx.policy},
 		{Name: "beta", Number: 2, Keys: []Key{OwnKey(fx.beta), r, e}, Policy: &fx.policy},
-	}, func() time.Time { return fx.now })
-	must(t, err)
+	} {
+		fx.put(t, tenant)
+	}
 	return fx
+}
+
+// put adds or replaces a tenant, and returns the number of revoked keys.
+func (fx *fixture) put(t testing.TB, tenant Tenant) int {
+	t.Helper()
+	old := cmp.Or(fx.tenants[tenant.Name], &Tenant{})
+	next, err := NewTenant(tenant, old)
+	must(t, err)
+	fx.tenants[tenant.Name] = next
+	return old.Retire(next)
 }
 
 func must(t testing.TB, err error) {
@@ -238,10 +253,8 @@ func TestVerify_TenantMustMatchKey(t *testing.T) {
 
 func TestVerify_DefaultsToOnlyTenant(t *testing.T) {
 	fx := newFixture(t)
-	v, err := NewVerifier([]Tenant{{Name: "alpha", Number: 7, Keys: []Key{OwnKey(fx.alpha)}, Policy: &fx.policy}},
-		func() time.Time { return fx.now })
-	must(t, err)
-	caller, _, refused := v.Verify(fx.good(t, "tenant", nil))
+	fx.put(t, Tenant{Number: 7, Keys: []Key{OwnKey(fx.alpha)}, Policy: &fx.policy})
+	caller, _, refused := fx.verifier.Verify(fx.good(t, "tenant", nil))
 	if refused != nil || caller.Tenant != 7 {
 		t.Errorf("caller = %+v, %v; want tenant 7", caller, refused)
 	}
@@ -446,21 +459,20 @@ func TestVerify_ErrorReasons(t *testing.T) {
 	}
 }
 
-func TestNewVerifier_RejectsInvalidKeys(t *testing.T) {
+func TestNewTenant_RejectsInvalidKeys(t *testing.T) {
 	fx := newFixture(t)
 	own, named := OwnKey(fx.alpha), OwnKey(fx.named)
 	named.ID = "k"
 	confused := own
 	confused.Algorithm = HS256
-	for name, tenants := range map[string][]Tenant{
-		"no keys":                {{Name: "a"}},
-		"the zero key":           {{Name: "a", Keys: []Key{{}}}},
-		"two without an id":      {{Name: "a", Keys: []Key{own, OwnKey(fx.named)}}},
-		"two of one id":          {{Name: "a", Keys: []Key{named, named}}},
-		"a public key for HS256": {{Name: "a", Keys: []Key{confused}}},
-		"a tenant twice":         {{Name: "a", Keys: []Key{own}}, {Name: "a", Keys: []Key{own}}},
+	for name, keys := range map[string][]Key{
+		"no keys":                nil,
+		"the zero key":           {{}},
+		"two without an id":      {own, OwnKey(fx.named)},
+		"two of one id":          {named, named},
+		"a public key for HS256": {confused},
 	} {
-		if _, err := NewVerifier(tenants, time.Now); err == nil {
+		if _, err := NewTenant(Tenant{Keys: keys}, nil); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}

@@ -168,14 +168,11 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 		node: &fakeNode{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
 		served: make(chan error, 1), policy: dev, clock: time.Now(),
 	}
-	tenants := []auth.Tenant{
-		{Name: "one", Number: 1, Keys: []auth.Key{auth.OwnKey(key)}, Policy: &dev},
-		{Name: "two", Number: 2, Keys: []auth.Key{auth.OwnKey(key)}, Policy: &dev},
+	tenants := map[string]*auth.Tenant{
+		"one": {Name: "one", Number: 1, Keys: []auth.Key{auth.OwnKey(key)}, Policy: &dev},
+		"two": {Name: "two", Number: 2, Keys: []auth.Key{auth.OwnKey(key)}, Policy: &dev},
 	}
-	verifier, err := auth.NewVerifier(tenants, time.Now)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	verifier := auth.NewVerifier(func(name string) *auth.Tenant { return tenants[name] }, time.Now)
 	cfg := DefaultConfig()
 	if change != nil {
 		change(&cfg)

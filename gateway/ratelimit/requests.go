@@ -129,9 +129,9 @@ func (r *Requests) Take(u User, p *policy.Policy, now time.Time) (wait time.Dura
 const lookupBurstMinutes = 3
 
 // TakeLookup rate-limits calls that reveal whether a username exists. Server keys are exempt, because they
-// act for many users.
+// act for many users. p is nil if the tenant has been removed.
 func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.Time) *entity.Error {
-	if !c.ProbesUsername() || c.Caller.Key() != "" {
+	if p == nil || !c.ProbesUsername() || c.Caller.Key() != "" {
 		return nil
 	}
 	rate := Per(lookupsPerMinute.Of(p), time.Minute)
@@ -142,13 +142,13 @@ func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.
 }
 
 // Charge deducts a completed request's cost beyond the token that Take consumed. The bucket may go into
-// debt, which delays the user's next requests.
+// debt, which delays the user's next requests. p is nil if the tenant has been removed.
 func (r *Requests) Charge(u User, p *policy.Policy, done entity.Result, now func() time.Time) {
 	more := max(done.Rows/rowsPerToken, done.Bytes/bytesPerToken, done.Written/writtenPerToken, done.Effects/effectsPerToken)
 	if done.Took > freeTime {
 		more = max(more, int((done.Took-freeTime)/timePerToken))
 	}
-	if more > 0 {
+	if more > 0 && p != nil {
 		r.buckets.Charge(u, rateOf(u, p), more, now())
 	}
 }

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 
@@ -9,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
@@ -210,6 +212,10 @@ func (s *Session) finishRefresh(id uint32, lease auth.Lease, err *entity.Error) 
 
 // rpc calls a method. m is nil if there is no such method.
 func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
+	if s.keyStatus.Load().Revoked() { // Do not wait for the next Tick.
+		s.Disconnect(Expired)
+		return
+	}
 	if m == nil || m.Internal { // Only servers may call internal methods.
 		s.answer(id, nil, entity.Result{Err: entity.ErrMethodNotFound})
 		return
@@ -225,7 +231,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		refusal = errTooManyUnreadResponses
 	}
 	if refusal == nil {
-		refusal = s.hub.Requests.TakeLookup(call, s.policy, s.hub.Now)
+		refusal = s.hub.Requests.TakeLookup(call, s.currentPolicy(), s.hub.Now)
 	}
 	if refusal != nil {
 		s.answer(id, m, entity.Result{Err: refusal})
@@ -235,7 +241,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		call.Canceled = s.gone
 	}
 	s.submit(call, size, func(r entity.Result) {
-		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).ForMethod(m), s.policy, r, s.hub.Now)
+		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).ForMethod(m), s.currentPolicy(), r, s.hub.Now)
 		s.answer(id, m, r)
 		if m.ReadOnly() || r.Err != nil {
 			s.hub.flush() // Hub.Released does not follow these results.
@@ -313,10 +319,15 @@ func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 // oversized burst, but stops a client in a tight loop within a second.
 const maxRefusals = 1000
 
+// currentPolicy returns the tenant's latest policy, so that changed rate limits apply to open sessions.
+func (s *Session) currentPolicy() *policy.Policy {
+	return cmp.Or(s.hub.backend.Policy(s.caller.Tenant), s.policy) // The tenant may have been removed.
+}
+
 // allowRequest applies the user's rate limit, which all their connections share. The caller holds mu.
 func (s *Session) allowRequest(m *entity.Method) bool {
 	user := ratelimit.UserOf(s.caller).ForMethod(m)
-	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
+	if s.hub.Requests.Take(user, s.currentPolicy(), s.hub.Now()) > 0 {
 		return false
 	}
 	s.refusals, s.shared = max(0, s.refusals-1), 0
@@ -326,7 +337,7 @@ func (s *Session) allowRequest(m *entity.Method) bool {
 // allowUrgent lets an urgent method fall back to a per-device rate limit when the user's limit is
 // exhausted.
 func (s *Session) allowUrgent(m *entity.Method) bool {
-	return m != nil && m.Urgent && s.hub.Requests.Take(ratelimit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
+	return m != nil && m.Urgent && s.hub.Requests.Take(ratelimit.DeviceOf(s.caller), s.currentPolicy(), s.hub.Now()) == 0
 }
 
 // recoverPanic contains a panic by closing only this session. It must be deferred.

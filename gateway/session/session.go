@@ -46,8 +46,8 @@ type Session struct {
 	dialect wire.Dialect
 	id      clientID
 
-	caller entity.Caller // does not change once the state is connecting
-	policy *policy.Policy
+	caller entity.Caller  // does not change once the state is connecting
+	policy *policy.Policy // as of the connect command; see currentPolicy
 	out    queue
 
 	own      channel          // the user's own log

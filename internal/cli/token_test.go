@@ -40,7 +40,7 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 	path = servertest.ConfigFile(t, "data_dir = \""+t.TempDir()+"\"\n[tenants.alpha]\nprofile = \"kaliu\"\naudience = \"kith\"\n[tenants.beta]\nprofile = \"dev\"\n")
 	c, err := config.Load(config.Flags{File: path}, nil)
 	must(t, err)
-	var tenants []auth.Tenant
+	tenants := map[string]*auth.Tenant{}
 	for number, name := range []string{"", "alpha", "beta"} {
 		if name == "" {
 			continue
@@ -48,12 +48,11 @@ func twoTenants(t *testing.T) (path string, v *auth.Verifier, now time.Time) {
 		keys, err := c.VerifierKeys(name)
 		must(t, err)
 		policy := c.Tenants[name].Policy
-		tenants = append(tenants, auth.Tenant{
+		tenants[name] = &auth.Tenant{
 			Name: name, Number: entity.Tenant(number), Audience: c.Tenants[name].Audience, Keys: keys, Policy: &policy,
-		})
+		}
 	}
-	v, err = auth.NewVerifier(tenants, func() time.Time { return now })
-	must(t, err)
+	v = auth.NewVerifier(func(name string) *auth.Tenant { return tenants[name] }, func() time.Time { return now })
 	return path, v, now
 }
 

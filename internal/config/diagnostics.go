@@ -44,8 +44,7 @@ func Check(flags Flags, environ []string) (file string, faults []Diagnostic, war
 
 // ReadFiles validates the key, certificate, token and terms files that c references.
 func (c Config) ReadFiles() error {
-	_, _, err := c.Policies()
-	errs := []error{c.TLS.Check(time.Now()), err}
+	errs := []error{c.TLS.Check(time.Now())}
 	if file := c.Operator.MetricsTokenFile; file != "" {
 		if _, err := auth.ReadSecret(file); err != nil {
 			errs = append(errs, fmt.Errorf("operator.metrics_token_file: %w", err))
@@ -57,16 +56,15 @@ func (c Config) ReadFiles() error {
 	if err := c.Files.S3.CheckSecret(); err != nil {
 		errs = append(errs, fmt.Errorf("files.s3.secret_key_file: %w", err))
 	}
-	known := map[string][]auth.Key{}
+	secrets, policies := auth.SecretOwners{}, PolicyLoader{}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
-		keys, err := c.Tenants[name].Keys.Load()
-		for _, other := range slices.Sorted(maps.Keys(known)) {
-			if auth.SharedSecret(keys, known[other]) {
-				errs = append(errs, fmt.Errorf("tenants.%s.keys: hs256 has the same secret as tenant %s, so either tenant "+
-					"could forge the other's tokens", name, other))
-			}
+		if _, err := policies.Load(c, name); err != nil {
+			errs = append(errs, err)
 		}
-		known[name] = keys
+		keys, err := c.Tenants[name].Keys.Load()
+		if err == nil {
+			err = secrets.Claim(name, keys)
+		}
 		if err := c.Tenants[name].Push.CheckFiles(); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.push.%w", name, err))
 		}

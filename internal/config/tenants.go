@@ -14,7 +14,6 @@ import (
 	"kith/gateway/session"
 	"kith/geo"
 	"kith/internal/legal"
-	"kith/internal/outbound"
 	"kith/internal/service/translate"
 )
 
@@ -46,27 +45,45 @@ func (c Config) TenantNamed(name string) (string, error) {
 	return name, nil
 }
 
-// Policies returns each tenant's policy and webhook by tenant name. It loads the terms and area maps into
-// the policies.
-func (c Config) Policies() (map[string]*policy.Policy, map[string]outbound.Webhook, error) {
-	all, hooks := map[string]*policy.Policy{}, map[string]outbound.Webhook{}
-	for name, t := range c.Tenants {
-		terms, err := legal.Load(t.Terms, &t.Policy)
-		if err != nil {
-			return nil, nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
+// WithTenant returns c with t as its only tenant, so that the methods that take a tenant's name also work
+// for a stored tenant.
+func (c Config) WithTenant(name string, t Tenant) Config {
+	c.Tenants = map[string]Tenant{name: t}
+	return c
+}
+
+// A PolicyLoader builds tenants' policies. It reads each terms directory and area map once, and shares
+// them between tenants. The zero value is ready for use. It is not safe for concurrent use.
+type PolicyLoader struct {
+	terms map[string]*policy.Terms
+	areas map[string]*geo.Map
+}
+
+// Load returns a copy of a tenant's settings, in which Policy includes the terms, the area map and the
+// values derived from other settings. It fails if a file cannot be read.
+func (l *PolicyLoader) Load(c Config, name string) (_ *Tenant, err error) {
+	t := c.Tenants[name]
+	if l.terms == nil {
+		l.terms, l.areas = map[string]*policy.Terms{}, map[string]*geo.Map{}
+	}
+	if l.terms[t.Terms] == nil {
+		if l.terms[t.Terms], err = legal.Load(t.Terms, new(t.Policy)); err != nil {
+			return nil, fmt.Errorf("tenants.%s.terms: %w", name, err)
 		}
-		if t.Areas != "" { // The built-in map is loaded lazily on first use.
-			if t.Policy.Areas, err = ReadAreas(t.Areas); err != nil {
-				return nil, nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
+	}
+	if t.Areas != "" { // The built-in map is loaded lazily on first use.
+		if l.areas[t.Areas] == nil {
+			if l.areas[t.Areas], err = ReadAreas(t.Areas); err != nil {
+				return nil, fmt.Errorf("tenants.%s.areas: %w", name, err)
 			}
 		}
-		t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = terms, t.RunBy, c.ClockSpeed
-		t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
-		translations.Translates.Set(&t.Policy, t.Translator.URL != "")
-		translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
-		all[name], hooks[name] = &t.Policy, t.Webhook
+		t.Policy.Areas = l.areas[t.Areas]
 	}
-	return all, hooks, nil
+	t.Policy.Terms, t.Policy.RunBy, t.Policy.ClockSpeed = legal.WithPolicy(l.terms[t.Terms], &t.Policy), t.RunBy, c.ClockSpeed
+	t.Policy.Push, t.Policy.Assistants, t.Policy.Recipients = t.Push.Offer(), c.assistantsOf(name), c.recipientsOf(name)
+	translations.Translates.Set(&t.Policy, t.Translator.URL != "")
+	translations.Transcribes.Set(&t.Policy, t.Transcriber.URL != "")
+	return &t, nil
 }
 
 // ReadAreas reads an area map. It returns the built-in map if file is empty.

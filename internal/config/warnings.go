@@ -12,17 +12,17 @@ import (
 // setting's key and suggests a fix.
 func (c Config) Warnings() (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	proxied := len(c.TrustedProxies) > 0
-	if c.IsPublic() && !proxied && c.publicListener() == "" {
+	public, proxied := c.IsPublic(), len(c.TrustedProxies) > 0
+	if public && !proxied && c.publicListener() == "" {
 		warn("trusted_proxies is empty, but clients can reach this server only through a proxy, " +
 			"so they share the rate limits of one IP address; add the proxy's address")
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		t := c.Tenants[name]
-		if c.IsPublic() && ratelimit.RequestsPerMinute.Of(&t.Policy) == 0 {
+		if public && ratelimit.RequestsPerMinute.Of(&t.Policy) == 0 {
 			warn("tenants.%s has no rate limit on a public server; use the profile %q, with policy.requests_per_minute greater than 0", name, DefaultProfile)
 		}
-		if link := c.PublicURLOf(name); c.IsPublic() && c.ConfiguredURL(name) == "" && (proxied || isLoopbackURL(link)) {
+		if link := c.PublicURLOf(name); public && c.ConfiguredURL(name) == "" && (proxied || isLoopbackURL(link)) {
 			warn("public_url is not set, so links for tenant %s point to %s; set it to the URL that users open", name, link)
 		}
 		if c.HasAccounts(name) && c.Mailbox == nil && t.SignIn.LacksSignUpMethod(&t.Policy) {

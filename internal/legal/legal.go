@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
@@ -56,6 +57,24 @@ func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 		return nil, fmt.Errorf("read %s: %w", folder, err)
 	}
 	return terms, nil
+}
+
+// WithPolicy returns terms for another tenant. It shares the texts, and builds the tenant's data inventory
+// when a user first reads it.
+func WithPolicy(terms *policy.Terms, pol *policy.Policy) *policy.Terms {
+	versions := slices.Clone(*terms)
+	for i, v := range versions {
+		versions[i].Texts = nil
+		for _, t := range v.Texts {
+			versions[i].Texts = append(versions[i].Texts, textFor(t, pol))
+		}
+	}
+	return &versions
+}
+
+func textFor(t policy.TermsText, pol *policy.Policy) policy.TermsText {
+	t.Inventory = sync.OnceValue(func() string { return DataInventory(t.Language, pol) })
+	return t
 }
 
 func read(files fs.FS, pol *policy.Policy) (*policy.Terms, error) {
@@ -103,11 +122,11 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 			return v, err
 		}
 		language := strings.TrimSuffix(path.Base(name), ".md")
-		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", DataInventory(language, pol)))
-		if len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
+		t := textFor(policy.TermsText{Language: language, Text: strings.TrimSpace(string(text))}, pol)
+		if whole := t.Markdown(); len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
 			return v, fmt.Errorf("%s is too long: the limit is %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
 		}
-		v.Texts = append(v.Texts, policy.TermsText{Language: language, Text: whole})
+		v.Texts = append(v.Texts, t)
 	}
 	if len(v.Texts) == 0 {
 		return v, fmt.Errorf("%s has no text; add a file such as en.md", folder)

@@ -33,7 +33,7 @@ func TestTerms_CompleteInEveryLanguage(t *testing.T) {
 		var languages []string
 		for _, text := range v.Texts {
 			languages = append(languages, text.Language)
-			if strings.Contains(text.Text, "{{") || !strings.Contains(text.Text, "- ") {
+			if strings.Contains(text.Markdown(), "{{") || !strings.Contains(text.Markdown(), "- ") {
 				t.Errorf("version %d in %s has no list of what is stored", v.Number, text.Language)
 			}
 		}

@@ -122,7 +122,8 @@ type Client struct {
 	key       string
 	limits    Limits
 	transport *http.Transport
-	dialect   atomic.Uint32 // the last dialect that the server accepted
+	shared    http.RoundTripper // replaces transport if not nil
+	dialect   atomic.Uint32     // the last dialect that the server accepted
 }
 
 // New validates e, reads its key file and returns a client. It does not contact the server.
@@ -153,6 +154,10 @@ func New(e Endpoint, l Limits) (*Client, error) {
 	return c, nil
 }
 
+// UsePool makes the client use a tenant's share of pool instead of its own connections, so that it needs
+// no Close. Call it before the first request.
+func (c *Client) UsePool(pool *outbound.Pool, tenant uint32) { c.shared = pool.Transport(tenant, true) }
+
 // Limits returns the client's limits, with defaults applied.
 func (c *Client) Limits() Limits { return c.limits }
 
@@ -176,7 +181,7 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}
-	resp, err := c.transport.RoundTrip(req)
+	resp, err := cmp.Or[http.RoundTripper](c.shared, c.transport).RoundTrip(req)
 	if err != nil {
 		_, why := outbound.Classify(err)
 		return nil, endCause(ctx, &ProviderError{Transient: true, reason: why.Error()})

@@ -76,6 +76,8 @@ func Classify(err error) (label string, _ error) {
 	var record tls.RecordHeaderError
 	var network *net.OpError
 	switch {
+	case errors.Is(err, ErrPoolBusy):
+		return Unreachable, ErrPoolBusy
 	case errors.As(err, &private):
 		return NotPublic, private
 	case errors.As(err, &timeout) && timeout.Timeout():

@@ -4,23 +4,36 @@ import (
 	"slices"
 
 	"kith/actors/entity"
+	"kith/actors/host"
+	"kith/actors/tenancy"
+	"kith/gateway/httpapi"
 	"kith/internal/legal/processors"
 	"kith/internal/llm/moderation"
+	"kith/internal/service/aiapi"
 	"kith/internal/service/assistants"
 	"kith/internal/service/translate"
 )
 
-// openAssistants creates the assistant worker, which is idle until its Serve method is called.
-func (n *Node) openAssistants(registry *entity.Registry) (err error) {
-	tenants := map[string]moderation.Config{}
-	for name, t := range n.Config.Tenants {
-		tenants[name] = t.Review
+func (n *Node) assistantService() service {
+	return service{
+		Open: func() (err error) {
+			n.assistants, err = assistants.New(assistants.Deps{
+				Registry: n.registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Log: n.Log, Metrics: n.Metrics, Pool: n.outbound,
+				Tenants: n.Tenants, Review: func(t *tenancy.Tenant) moderation.Config { return settingsOf(t).Review }, Reviewers: n.reviewersOf,
+			})
+			return err
+		},
+		Consumers: func() map[string]host.Consumer {
+			return map[string]host.Consumer{assistants.ConsumerName: n.assistants}
+		},
+		LoadKeys: func(t *tenancy.Tenant) error { return n.assistants.LoadKeys(t) },
+		Mount: func(h *httpapi.Server) error {
+			return (&aiapi.API{Worker: n.assistants, Now: n.Host.Now, Log: n.Log}).Mount(h)
+		},
+		Start:    func() error { n.assistants.Serve(n.Host); return nil },
+		StepDown: func() { n.assistants.Yield() },
+		Stop:     infallible(func() { n.assistants.Stop() }),
 	}
-	n.assistants, err = assistants.New(assistants.Deps{
-		Registry: registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Tenants: tenants, Log: n.Log, Metrics: n.Metrics,
-		Reviewers: n.reviewersOf,
-	})
-	return err
 }
 
 // reviewersOf returns the names of a tenant's external moderation services, as listed in its register of
@@ -37,15 +50,17 @@ func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
 	return names
 }
 
-// openTranslations creates the translation and transcription service.
-func (n *Node) openTranslations() (err error) {
-	tenants := map[entity.Tenant]translate.Tenant{}
-	for name := range n.Config.Tenants {
-		number, _ := n.Host.Tenant(name) // Every configured tenant is registered at startup.
-		tenants[number] = n.Config.TranslationConfig(name)
+func (n *Node) translationService() service {
+	return service{
+		Open: func() error {
+			n.translations = translate.New(translate.Deps{
+				Registry: n.registry, Node: n.Host, Files: n.Files, Register: n.processorRegister, Reviewer: n.assistants.Reviewer, Steady: monotonicNow, Log: n.Log,
+				Tenants: n.Tenants, Settings: func(t *tenancy.Tenant) translate.Tenant { return n.configOf(t).TranslationConfig(t.Name) }, Pool: n.outbound,
+			})
+			return nil
+		},
+		LoadKeys: func(t *tenancy.Tenant) error { return n.translations.LoadKeys(t) },
+		Mount:    func(h *httpapi.Server) error { return n.translations.Mount(h) },
+		Stop:     infallible(func() { n.translations.Stop() }), StopAt: stopRequests,
 	}
-	n.translations, err = translate.New(translate.Deps{
-		Registry: n.Host.Registry, Node: n.Host, Files: n.Files, Register: n.processorRegister, Reviewer: n.assistants.Reviewer, Steady: monotonicNow, Log: n.Log,
-	}, tenants)
-	return err
 }

@@ -16,9 +16,9 @@ import (
 	"kith/actors/entity"
 	feature "kith/actors/feature/files"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
-	"kith/gateway/session"
 	"kith/internal/config"
 	"kith/internal/service/files"
 	"kith/storage"
@@ -32,12 +32,12 @@ func Prepare(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	return cluster.Prepare(ctx, cfg.Cluster, cfg.ClusterFolders(), log)
 }
 
-// newHost creates the cluster node that executes calls. It is inactive until Open is called.
-func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Node {
+// openCluster creates the cluster node that executes calls. It is inactive until openHost is called.
+func (n *Node) openCluster() error {
 	n.settingsHash = hashOfSettings(n.Config)
-	h := cluster.New(cluster.Config{
-		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
-		OnLead: n.lead, OnStepDown: n.yield, Describe: func() cluster.NodeInfo { return n.about(hub) },
+	n.Host = cluster.New(cluster.Config{
+		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: n.hub,
+		OnLead: n.lead, OnStepDown: n.stepDown, Describe: n.about,
 		OnReconnect: func() {
 			n.fileSync.requested.Add(1)
 			select {
@@ -46,9 +46,9 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 			}
 		},
 		Fail: func(err error) { n.Failed <- err },
-	}, registry, n.Log)
-	n.tail = cluster.AtLeader(h, "tail", n.tailAtLeader)
-	return h
+	}, n.registry, n.Log)
+	n.tail = cluster.AtLeader(n.Host, "tail", n.tailAtLeader)
+	return nil
 }
 
 // overdueFor is how late a timer must be for a new leader to run it before serving. Timers are this late
@@ -60,16 +60,9 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 	n.catchUp(ctx, h, h.Now().Add(-overdueFor))
 }
 
-// yield abandons leader-only work when this node steps down. The next leader restarts it.
-func (n *Node) yield() {
-	n.Webhooks.Yield()
-	n.push.Yield()
-	n.assistants.Yield()
-}
-
-func (n *Node) about(hub *session.Hub) cluster.NodeInfo {
+func (n *Node) about() cluster.NodeInfo {
 	return cluster.NodeInfo{
-		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: n.hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 		Backup: n.lastListedBackup(),
 	}
 }
@@ -77,14 +70,17 @@ func (n *Node) about(hub *session.Hub) cluster.NodeInfo {
 // hashOfSettings hashes the settings that must match on all nodes: those that affect commands or tokens,
 // the S3 buckets, the backup schedule, and whether webhooks, scanners and push are configured.
 func hashOfSettings(cfg config.Config) string {
-	flat, hash := config.Flat(cfg), sha256.New()
+	flat, hash, keys := config.Flat(config.Config{Assistants: cfg.Assistants}), sha256.New(), policy.Keys()
 	for _, key := range slices.Sorted(maps.Keys(flat)) {
-		parts := strings.Split(key, ".")
-		if parts[0] == "assistants" || parts[0] == "tenants" && slices.Contains([]string{"profile", "policy", "accounts", "audience", "keys"}, parts[2]) {
+		if strings.HasPrefix(key, "assistants.") {
 			fmt.Fprintln(hash, key, flat[key])
 		}
-		if parts[0] == "tenants" && slices.Contains([]string{"webhook", "scanner", "push"}, parts[2]) {
-			fmt.Fprintln(hash, key, flat[key] != `""`) // Addresses and paths may differ between machines.
+	}
+	for _, name := range slices.Sorted(maps.Keys(cfg.Tenants)) {
+		t := cfg.Tenants[name] // Addresses and paths of endpoints may differ between machines.
+		fmt.Fprintln(hash, name, t.Profile, t.Accounts, t.Audience, t.Keys, t.Webhook.Set(), t.Scanner.URL != "", t.Push.Offer())
+		for _, k := range keys {
+			fmt.Fprintln(hash, k.Value(&t.Policy))
 		}
 	}
 	fmt.Fprintln(hash, cfg.Files.S3.Bucket, cfg.Backup.Schedule, cfg.Backup.S3.Bucket, cfg.Backup.S3.Prefix)

@@ -25,7 +25,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
 		Server: console.Server{
-			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
+			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Files: n.Files, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
@@ -58,15 +58,27 @@ func (n *Node) Notices() (all []monitor.Notice) {
 // urlPath matches a URL's path and query for redaction, because some webhook URLs embed a secret.
 var urlPath = regexp.MustCompile(`(://[^/?"]+)[/?].*"`)
 
+// maxListedTenants limits the tenants on the console's configuration page. Each has hundreds of settings.
+const maxListedTenants = 100
+
+// withListedTenants returns c with only its first maxListedTenants tenants.
+func withListedTenants(c config.Config) config.Config {
+	if names := slices.Sorted(maps.Keys(c.Tenants)); len(names) > maxListedTenants {
+		c.Tenants = maps.Clone(c.Tenants)
+		maps.DeleteFunc(c.Tenants, func(name string, _ config.Tenant) bool { return name >= names[maxListedTenants] })
+	}
+	return c
+}
+
 // settings returns each setting's current value, along with any change that requires a restart.
 func (n *Node) settings() (all []console.Setting) {
-	latest := *n.shown.Load()
+	first, latest := withListedTenants(n.Config), withListedTenants(*n.shown.Load())
 	var profiles []string
-	for name, t := range n.Config.Tenants {
+	for name, t := range first.Tenants {
 		profiles = append(profiles, "tenants."+name+".profile="+t.Profile)
 	}
 	plain, _ := config.Load(config.Flags{Set: profiles}, nil) // The profiles were already validated.
-	started, read, defaults := config.Flat(n.Config), config.Flat(latest), config.Flat(plain)
+	started, read, defaults := config.Flat(first), config.Flat(latest), config.Flat(plain)
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(started)), maps.Keys(read))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {

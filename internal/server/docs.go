@@ -2,26 +2,49 @@ package server
 
 import (
 	"sync"
+	"sync/atomic"
 
-	"kith/actors/entity"
 	"kith/docs"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 )
 
-// docsRoutes returns the routes of the documentation, or nil if docs are disabled.
-func docsRoutes(c config.Config, registry *entity.Registry) (routes []httpapi.Route) {
-	if !c.Docs {
+// mountDocs serves the documentation, unless it is disabled. It shows the tenants' limits, so the first
+// request after a change to the tenants discards the rendered pages.
+func (n *Node) mountDocs(h *httpapi.Server) error {
+	if !n.Config.Docs {
 		return nil
 	}
-	server := docs.Server{Registry: registry, Development: !c.IsPublic()}
-	for _, t := range c.Tenants {
-		server.Policies = append(server.Policies, &t.Policy)
+	type site struct {
+		version uint64
+		serve   httpapi.HandlerFunc
+	}
+	var latest atomic.Pointer[site]
+	serve := func(x *httpapi.Exchange) *httpapi.Problem {
+		s, version := latest.Load(), n.Tenants.Version()
+		if s == nil || s.version != version {
+			s = &site{version, n.docsHandler()}
+			latest.Store(s)
+		}
+		return s.serve(x)
+	}
+	var routes []httpapi.Route
+	for _, path := range docs.Paths {
+		routes = append(routes, httpapi.Route{Path: path, Name: "docs", Serve: serve})
+	}
+	return h.Mount(routes...)
+}
+
+// docsHandler serves the documentation for the current tenants.
+func (n *Node) docsHandler() httpapi.HandlerFunc {
+	server := docs.Server{Registry: n.registry, Development: !n.Config.IsPublic()}
+	for _, t := range n.Tenants.All() {
+		server.Policies = append(server.Policies, t.Policy)
 		server.Development = server.Development && t.Policy.Name == config.DevProfile
 	}
 	find := docs.Files(server)
 	var rendered sync.Map // func() httpapi.HandlerFunc by file name; the set of files is fixed
-	serve := func(x *httpapi.Exchange) *httpapi.Problem {
+	return func(x *httpapi.Exchange) *httpapi.Problem {
 		name, body := find(x.Path())
 		if body == nil {
 			return httpapi.ProblemOf(httpapi.ErrPathNotFound)
@@ -29,8 +52,4 @@ func docsRoutes(c config.Config, registry *entity.Registry) (routes []httpapi.Ro
 		file, _ := rendered.LoadOrStore(name, sync.OnceValue(func() httpapi.HandlerFunc { return httpapi.StaticFile(name, body(), false) }))
 		return file.(func() httpapi.HandlerFunc)()(x)
 	}
-	for _, path := range docs.Paths {
-		routes = append(routes, httpapi.Route{Path: path, Name: "docs", Serve: serve})
-	}
-	return routes
 }

@@ -8,6 +8,7 @@ import (
 	"kith/gateway/httpapi"
 	"kith/internal/backup"
 	"kith/internal/config"
+	"kith/internal/outbound"
 	"kith/internal/service/files"
 	"kith/internal/service/push"
 	"kith/internal/service/webhooks"
@@ -29,13 +30,9 @@ func MaxConnections(c config.Config) (int, error) {
 }
 
 // otherDescriptors returns the number of file descriptors to reserve for everything except client sockets.
+// It does not depend on the tenants.
 func otherDescriptors(c config.Config) (n int) {
-	for name, t := range c.Tenants {
-		n += c.TranslationConfig(name).Connections()
-		if c.HasAccounts(name) {
-			n += t.SignIn.Connections()
-		}
-	}
+	n = outbound.PoolConnections
 	for _, a := range c.Assistants {
 		n += a.Connections()
 	}
@@ -47,11 +44,6 @@ func otherDescriptors(c config.Config) (n int) {
 
 // transferDescriptors returns how many file descriptors the file service and backups may need.
 func transferDescriptors(c config.Config) (n int) {
-	for _, t := range c.Tenants {
-		if t.Scanner.URL != "" {
-			n += files.MaxScans
-		}
-	}
 	if c.Backup.S3.Set() {
 		n += backup.MaxDescriptors
 	}

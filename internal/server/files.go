@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -19,15 +18,36 @@ import (
 	"kith/actors/cluster"
 	"kith/actors/entity"
 	feature "kith/actors/feature/files"
+	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
+	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/internal/service/files"
 	"kith/storage/objects"
 )
 
+func (n *Node) fileService() service {
+	return service{
+		Open: n.openFiles,
+		Consumers: func() map[string]host.Consumer {
+			all := map[string]host.Consumer{}
+			for name, c := range n.Files.Consumers() {
+				all[name] = c
+			}
+			return all
+		},
+		Mount: func(h *httpapi.Server) error { return n.Files.Mount(h) },
+		Run:   n.cleanUpFiles,
+		Stop:  infallible(func() { n.Files.Stop() }), StopAt: stopRequests,
+	}
+}
+
 // openFiles creates the file service, which handles uploads and downloads.
-func (n *Node) openFiles(registry *entity.Registry) error {
+func (n *Node) openFiles() error {
+	registry := n.registry
 	if err := cmp.Or(n.Config.RequireNoStrayObjects(), n.requireFilesDisk(registry)); err != nil {
 		return fmt.Errorf("file storage: %w", err)
 	}
@@ -48,16 +68,11 @@ func (n *Node) openFiles(registry *entity.Registry) error {
 	if !n.Config.Files.S3.Set() {
 		store = n.clusterFiles
 	}
-	scanners := map[string]files.Scanner{}
-	for name, t := range n.Config.Tenants {
-		if t.Scanner.URL != "" {
-			scanners[name] = t.Scanner
-		}
-	}
 	n.Files, err = files.New(files.Deps{
 		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(), UploadStallTimeout: n.Config.Files.UploadStallTimeout,
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // As the disk fills, reject uploads well before messages.
-		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
+		MemoryBytes: n.Config.Files.MemoryBytes, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
+		Tenants: n.Tenants, Scanner: func(t *tenancy.Tenant) files.Scanner { return settingsOf(t).Scanner }, Pool: n.outbound,
 	})
 	return err
 }
@@ -104,11 +119,12 @@ func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) err
 // stored reports whether the blob indexes contain any objects now, and whether they ever did.
 func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	rows := n.DB.Snapshot()
-	defer rows.Close()                     //nolint:errcheck // A view that was only read has no error.
-	tenants, _ := entity.ReadTenants(rows) // Ignore read errors in this function; normal use of these rows reports damage.
-	for name, t := range n.Config.Tenants {
-		bytes, _ := feature.StoredBytes(registry, rows, tenants[name], &t.Policy)
-		once, _ := feature.EverStored(registry, rows, tenants[name], &t.Policy)
+	defer rows.Close()                              //nolint:errcheck // A view that was only read has no error.
+	tenants, _ := entity.ReadTenants(rows)          // Ignore read errors in this function; normal use of these rows reports damage.
+	pol, _ := policy.Profile(config.DefaultProfile) // The sizes do not depend on the policy.
+	for _, t := range tenants {
+		bytes, _ := feature.StoredBytes(registry, rows, t, &pol)
+		once, _ := feature.EverStored(registry, rows, t, &pol)
 		has, ever = has || bytes > 0, ever || once
 	}
 	return has, ever
@@ -125,9 +141,9 @@ func (n *Node) cleanUpFiles() {
 		}
 	}
 	for !n.borrowsFiles() && n.checkRunning() == nil {
-		for name := range n.Config.Tenants {
-			if err := n.deleteDiscarded(name); err != nil && n.checkRunning() == nil {
-				n.Log.Warn("failed to remove deleted files from storage; retrying in 1 hour", "tenant", name, "error", err)
+		for _, t := range n.Tenants.All() {
+			if err := n.deleteDiscarded(t); err != nil && n.checkRunning() == nil {
+				n.Log.Warn("failed to remove deleted files from storage; retrying in 1 hour", "tenant", t.Name, "error", err)
 			}
 		}
 		n.sleep(cleanupInterval)
@@ -146,11 +162,10 @@ func (n *Node) unfinishedUploads(keep func(name string)) error {
 
 // deleteDiscarded processes a tenant's pending file deletions in batches. It stops when none are left, or
 // after a batch with an error.
-func (n *Node) deleteDiscarded(tenant string) error {
-	t, _ := n.Host.Tenant(tenant) // Every configured tenant is registered at startup.
-	for n.Host.Leading() != nil {
+func (n *Node) deleteDiscarded(t *tenancy.Tenant) error {
+	for n.Host.Leading() != nil && n.checkRunning() == nil {
 		rows := n.DB.Snapshot()
-		all, err := feature.PendingDeletions(n.Host.Registry, rows, t, n.Host.Policy(t))
+		all, err := feature.PendingDeletions(n.Host.Registry, rows, t.Number, t.Policy)
 		err = errors.Join(err, rows.Close())
 		for _, e := range all {
 			if n.checkRunning() != nil {
@@ -197,10 +212,8 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 	case <-n.Draining:
 		return ""
 	}
-	for _, site := range n.sites() {
-		if site.Tenant == owner.Tenant {
-			return site.URL + n.Files.ScannerLink(owner, ref)
-		}
+	if t := n.Tenants.Get(owner.Tenant); t != nil {
+		return n.PublicURL(t.Name) + n.Files.ScannerLink(owner, ref)
 	}
 	return ""
 }
@@ -245,21 +258,21 @@ func (n *Node) namedObjects(rows entity.Reader, yield func(name string, bytes in
 	})
 }
 
-// storedFiles returns the gauge for the total size of uploaded files. Each scrape reads 16 rows per
-// tenant.
+// storedFiles returns the gauge for the total size of uploaded files. It reads 16 rows per tenant.
 func (n *Node) storedFiles() prometheus.Collector {
-	tenants := slices.Collect(maps.Keys(n.Config.Tenants))
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication."}, func() (sum float64) {
+	read := func(all []*tenancy.Tenant) (sum float64) {
 		rows := n.DB.Snapshot()
 		defer rows.Close() //nolint:errcheck // A view that was only read has no error.
-		for _, name := range tenants {
-			t, _ := n.Host.Tenant(name)
-			bytes, err := feature.StoredBytes(n.Host.Registry, rows, t, n.Host.Policy(t))
+		for _, t := range all {
+			bytes, err := feature.StoredBytes(n.Host.Registry, rows, t.Number, t.Policy)
 			if err != nil {
 				return math.NaN() // A separate metric reports store damage.
 			}
 			sum += float64(bytes)
 		}
 		return sum
-	})
+	}
+	var total tenancy.Summary[float64]
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_files_stored_bytes", Help: "Total size of uploaded files and thumbnails, after deduplication."},
+		func() float64 { return total.Get(n.Tenants, time.Now(), read) })
 }

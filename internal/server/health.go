@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"kith/actors/entity"
 	"kith/gateway/httpapi"
 	"kith/internal/monitor"
 )
@@ -51,16 +52,17 @@ func (n *Node) damage() error {
 const personalWhy = "A user ID can remain after erasure, for example in other users' block lists. Use random IDs instead."
 
 // personalIDs warns, once per tenant, that user IDs look like email addresses or phone numbers.
-func (n *Node) personalIDs(tenant string) {
-	if _, said := n.personal.LoadOrStore(tenant, true); !said {
-		n.Log.Warn("user IDs look like email addresses or phone numbers. "+personalWhy, "tenant", tenant)
+func (n *Node) personalIDs(number entity.Tenant) {
+	t := n.Tenants.Get(number)
+	if _, said := n.personal.LoadOrStore(number, true); !said && t != nil {
+		n.Log.Warn("user IDs look like email addresses or phone numbers. "+personalWhy, "tenant", t.Name)
 	}
 }
 
 func (n *Node) personalIDNotices() (all []monitor.Notice) {
-	for _, tenant := range n.Console.Server.Tenants {
-		if _, personal := n.personal.Load(tenant); personal {
-			all = append(all, monitor.Notice{What: "User IDs in " + tenant + " look like email addresses or phone numbers", Why: personalWhy})
+	for _, t := range n.Tenants.All() {
+		if _, personal := n.personal.Load(t.Number); personal {
+			all = append(all, monitor.Notice{What: "User IDs in " + t.Name + " look like email addresses or phone numbers", Why: personalWhy})
 		}
 	}
 	return all

@@ -56,16 +56,15 @@ const noMark = "none"
 
 // Mark implements httpapi.Admin.
 func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
-	name, err := o.Config.TenantNamed(req.Tenant)
+	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
-		return "", errInvalidOperatorArgument.With(err)
+		return "", err
 	}
-	tenant, _ := o.Host.Tenant(name)
 	mark, ok := pb.Mark_value[strings.ToUpper(req.Mark)]
 	if !ok && req.Mark != noMark {
 		return "", errUnknownMark.With(req.Mark)
 	}
-	who := entity.UserCaller(tenant, req.User, "")
+	who := entity.UserCaller(t.Number, req.User, "")
 	reply, err := o.CallAs(who, "Marks.Set", &pb.SetMarkRequest{UserId: req.User, Mark: pb.Mark(mark), Reason: req.Reason})
 	if err != nil {
 		return "", err
@@ -78,16 +77,15 @@ func (o Operator) Mark(req httpapi.MarkRequest) (before string, err error) {
 
 // Keys implements httpapi.Admin.
 func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
-	name, err := o.Config.TenantNamed(req.Tenant)
+	t, err := o.tenantNamed(req.Tenant)
 	if err != nil {
-		return all, errInvalidOperatorArgument.With(err)
+		return all, err
 	}
-	tenant, _ := o.Host.Tenant(name)
-	keys, server := entity.TenantRef(tenant), entity.Caller{Tenant: tenant}
+	keys, server := entity.TenantRef(t.Number), entity.Caller{Tenant: t.Number}
 	if req.Create != "" {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {
-			all.Key, key.Hash = auth.NewServerKey(name)
+			all.Key, key.Hash = auth.NewServerKey(t.Name)
 			_, err = o.CallOn(keys, server, "Keys.Create", &pb.CreateKeyRequest{Key: key})
 		}
 	} else if req.Revoke != "" {

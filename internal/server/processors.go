@@ -1,44 +1,18 @@
 package server
 
 import (
-	"maps"
-	"sync"
-
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/httpapi"
-	"kith/internal/config"
 	"kith/internal/legal/processors"
 )
 
-// effectiveConfig holds the settings that currently govern outgoing data. After a reload they can
-// differ from both the initial settings and the file, because some changes fail or need a restart.
-type effectiveConfig struct {
-	mu  sync.Mutex // guards cfg
-	cfg config.Config
-}
-
-// change updates a tenant's effective settings, using copy-on-write.
-func (c *effectiveConfig) change(tenant string, change func(*config.Tenant)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t := c.cfg.Tenants[tenant]
-	change(&t)
-	c.cfg.Tenants = maps.Clone(c.cfg.Tenants)
-	c.cfg.Tenants[tenant] = t
-}
-
 // processorRegister returns a tenant's current register of data processors.
 func (n *Node) processorRegister(tenant entity.Tenant) processors.Register {
-	n.effective.mu.Lock()
-	c := n.effective.cfg
-	n.effective.mu.Unlock()
-	for name, t := range c.Tenants {
-		if number, _ := n.Host.Tenant(name); number == tenant {
-			return processors.Register{Tenant: name, RunBy: t.RunBy, Parties: c.Parties(name)}
-		}
+	if t := n.Tenants.Get(tenant); t != nil {
+		return processors.Register{Tenant: t.Name, RunBy: settingsOf(t).RunBy, Parties: n.configOf(t).Parties(t.Name)}
 	}
 	return processors.Register{}
 }

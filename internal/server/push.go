@@ -1,21 +1,34 @@
 package server
 
 import (
-	"kith/actors/entity"
+	"context"
+
+	"kith/actors/host"
+	"kith/actors/tenancy"
 	"kith/internal/service/push"
 )
 
-// openPush creates the push notification worker, which is idle until its Serve method is called.
-func (n *Node) openPush(registry *entity.Registry) (err error) {
-	tenants := map[string]push.Config{}
-	for name, t := range n.Config.Tenants {
-		if domains := n.Config.TLS.Domains; t.Push.Contact == "" && len(domains) > 0 {
-			t.Push.Contact = "https://" + domains[0]
-		}
-		tenants[name] = t.Push
+func (n *Node) pushService() service {
+	return service{
+		Open: func() (err error) {
+			n.push, err = push.New(push.Deps{
+				Registry: n.registry, Secret: n.DB.Secret(), Tenants: n.Tenants, Settings: n.pushSettings,
+				Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics,
+			})
+			return err
+		},
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{push.ConsumerName: n.push} },
+		LoadKeys:  func(t *tenancy.Tenant) error { return n.push.LoadKeys(t) },
+		Start:     func() error { n.push.Serve(localSubmitter{n.Host}); return nil },
+		StepDown:  func() { n.push.Yield() },
+		Stop:      func(ctx context.Context) error { n.push.Stop(ctx); return nil },
 	}
-	n.push, err = push.New(push.Deps{
-		Registry: registry, Secret: n.DB.Secret(), Tenants: tenants, Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics,
-	})
-	return err
+}
+
+func (n *Node) pushSettings(t *tenancy.Tenant) push.Config {
+	c := settingsOf(t).Push
+	if domains := n.Config.TLS.Domains; c.Contact == "" && len(domains) > 0 {
+		c.Contact = "https://" + domains[0]
+	}
+	return c
 }

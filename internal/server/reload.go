@@ -1,16 +1,17 @@
 package server
 
 import (
-	"crypto/ed25519"
 	"errors"
 	"maps"
 	"os"
 	"os/signal"
+	"reflect"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"kith/actors/tenancy"
 	"kith/gateway/auth"
 	"kith/internal/config"
 )
@@ -85,13 +86,11 @@ func (n *Node) Reload() {
 	n.latest = n.keepTenants(cfg)
 	n.shown.Store(new(n.latest))
 	n.restartDue.Store(&later)
-	n.reloadKeys(n.latest)
-	n.reloadWebhooks(n.latest)
-	if err := n.setAccounts(n.latest); err != nil {
-		n.notReloaded("failed to reload sign-in settings", "error", err)
+	for _, s := range n.services {
+		if s.Reload != nil {
+			s.Reload(n.latest)
+		}
 	}
-	n.certs.Reload(n.latest.TLS)
-	n.reloadLog(n.latest.Log)
 	n.logWarnings(cfg)
 	for _, key := range later {
 		n.Log.Warn("setting change requires a restart", "setting", key)
@@ -150,28 +149,38 @@ func (n *Node) awaitKeys(cfg config.Config) (changing map[string]bool) {
 	return changing
 }
 
-// reloadKeys reads the keys of every tenant.
-func (n *Node) reloadKeys(cfg config.Config) {
-	changing := n.awaitKeys(cfg)
-	cfg.DataDir = n.Config.DataDir
-	same := 0
-	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
-		tenant, err := n.authTenant(cfg, name)
-		if changing[name] {
-			err = errBeingWritten
+// reloadTenants applies the configured tenants' keys, webhooks and sign-in settings in one atomic step.
+func (n *Node) reloadTenants(cfg config.Config) {
+	changing, before := n.awaitKeys(cfg), n.Tenants.Configured()
+	all, secrets, geoIPs := n.copyConfigured(), auth.SecretOwners{}, geoIPCache{}
+	for _, t := range all {
+		_ = secrets.Claim(t.Name, tokensOf(t).Keys) // The current keys have already been checked.
+	}
+	for _, t := range all {
+		err := errBeingWritten
+		if !changing[t.Name] {
+			err = n.readKeys(t, cfg, secrets)
 		}
-		var added, gone int
-		if err == nil {
-			added, gone, err = n.Verifier.Replace(tenant)
+		if err != nil {
+			n.notReloaded("failed to reload tenant keys", "tenant", t.Name, "error", err)
+		}
+		n.reloadSettings(t, cfg.Tenants[t.Name], geoIPs)
+	}
+	revoked, same := n.publishTenants(all, nil), 0
+	for i, t := range all {
+		was, is, gone := settingsOf(before[i]), settingsOf(t), revoked[t.Number]
+		if added := len(is.tokens.Keys) - len(was.tokens.Keys) + gone; added+gone > 0 {
+			n.Log.Info("tenant keys changed; closing connections that used removed keys", "tenant", t.Name,
+				"keys", len(is.tokens.Keys), "new", added, "gone", gone)
+		} else if is.tokens != was.tokens {
+			same++
 		}
 		switch {
-		case err != nil:
-			n.notReloaded("failed to reload tenant keys", "tenant", name, "error", err)
-		case added+gone == 0:
-			same++
+		case is.Webhook == was.Webhook:
+		case is.Webhook.Set():
+			n.Log.Info("webhook changed", "tenant", t.Name)
 		default:
-			n.Log.Info("tenant keys changed; closing connections that used removed keys", "tenant", name,
-				"keys", len(tenant.Keys), "new", added, "gone", gone)
+			n.Log.Warn("webhook removed; events are no longer sent", "tenant", t.Name)
 		}
 	}
 	if same > 0 {
@@ -179,43 +188,25 @@ func (n *Node) reloadKeys(cfg config.Config) {
 	}
 }
 
-// authTenant returns a tenant's token verification settings.
-func (n *Node) authTenant(cfg config.Config, name string) (auth.Tenant, error) {
-	number, _ := n.Host.Tenant(name) // Every configured tenant is registered at startup.
-	keys, err := cfg.VerifierKeys(name)
-	if err == nil && n.Config.HasAccounts(name) {
-		var private ed25519.PrivateKey
-		if private, err = cfg.OwnKey(name); err == nil {
-			keys = append(keys, auth.AccessKey(private))
-		}
+// reloadSettings copies the webhook and sign-in settings to an unpublished tenant. It skips a webhook whose
+// check setting changed, because that setting is part of the policy and requires a restart.
+func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoIPCache) {
+	s := settingsOf(t)
+	s.Tenant = new(*s.Tenant)
+	if read.Webhook.Check == s.Webhook.Check {
+		s.Webhook, s.Processors = read.Webhook, read.Processors
 	}
-	return auth.Tenant{Name: name, Number: number, Audience: cfg.Tenants[name].Audience, Keys: keys, Policy: n.Host.Policy(number)}, err
+	geoIP, err := geoIPs.read(read.SignIn)
+	if err == nil {
+		s.SignIn = read.SignIn
+	} else if n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err); s.signIn != nil {
+		geoIP = s.signIn.GeoIP
+	}
+	n.setSignIn(t, geoIP)
 }
 
-// reloadWebhooks adds, changes and removes webhooks. It skips a webhook whose check setting changed,
-// because that setting is part of the policy and requires a restart.
-func (n *Node) reloadWebhooks(cfg config.Config) {
-	for _, name := range slices.Sorted(maps.Keys(n.Config.Tenants)) {
-		hook := cfg.Tenants[name].Webhook
-		if hook.Check != n.Config.Tenants[name].Webhook.Check {
-			continue
-		}
-		changed, err := n.Webhooks.Change(name, hook)
-		if err == nil {
-			n.effective.change(name, func(is *config.Tenant) { is.Webhook, is.Processors = hook, cfg.Tenants[name].Processors })
-		}
-		switch {
-		case err != nil:
-			n.notReloaded("failed to reload webhook", "tenant", name, "error", err)
-		case changed && !hook.Set():
-			n.Log.Warn("webhook removed; events are no longer sent", "tenant", name)
-		case changed:
-			n.Log.Info("webhook changed", "tenant", name)
-		}
-	}
-}
-
-func (n *Node) reloadLog(c config.Log) {
+func (n *Node) reloadLog(cfg config.Config) {
+	c := cfg.Log
 	if level := logLevel.Level(); level != c.Level {
 		logLevel.Set(c.Level)
 		n.Log.Info("log level changed", "level", c.Level, "before", level)
@@ -225,6 +216,13 @@ func (n *Node) reloadLog(c config.Log) {
 // settingsNeedingRestart returns the keys of changed settings that require a restart. An added or removed tenant is
 // reported as the single key "tenants.NAME".
 func settingsNeedingRestart(old, new config.Config) []string {
+	old.Tenants, new.Tenants = maps.Clone(old.Tenants), maps.Clone(new.Tenants)
+	for name, t := range old.Tenants { // Flattening thousands of unchanged tenants would take gigabytes.
+		if reflect.DeepEqual(t, new.Tenants[name]) {
+			delete(old.Tenants, name)
+			delete(new.Tenants, name)
+		}
+	}
 	var keys []string
 	before, after := config.Flat(old), config.Flat(new)
 	for _, values := range []map[string]string{before, after} {

@@ -80,3 +80,10 @@ func (n *Node) purgeIndex(ctx context.Context) error {
 	}
 	return errors.Join(behind, n.Index.Purge(ctx))
 }
+
+func (n *Node) closeIndex(context.Context) error {
+	if n.Index == nil {
+		return nil
+	}
+	return n.Index.Close()
+}

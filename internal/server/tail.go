@@ -23,9 +23,9 @@ type leaderTailRequest struct {
 func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpapi.TailResult, err error) {
 	by, req := asked.By, asked.Request
 	names := map[entity.Tenant]string{}
-	for name := range n.Config.Tenants {
-		if number, ok := h.Tenant(name); ok && (req.Tenant == "" || req.Tenant == name) {
-			names[number] = name
+	for _, t := range n.Tenants.All() {
+		if req.Tenant == "" || req.Tenant == t.Name {
+			names[t.Number] = t.Name
 		}
 	}
 	if len(names) == 0 {
@@ -66,17 +66,16 @@ func eventJSON(e *entity.Event, body bool) ([]byte, error) {
 }
 
 // Record implements httpapi.Admin.
-func (o Operator) Record(by, tenant, user, what string) (err error) {
-	if tenant == "" {
-		if tenant, err = o.Config.TenantNamed(""); err != nil {
-			return errInvalidOperatorArgument.With(err)
-		}
-	}
-	who, err := o.Person(tenant, user)
+func (o Operator) Record(by, tenant, user, what string) error {
+	t, err := o.tenantNamed(tenant)
 	if err != nil {
 		return err
 	}
-	return o.Host.RecordAudit(entity.AuditRecord{Operator: by, Tenant: tenant, Reason: what, About: who.Ref().String()})
+	who, err := o.Person(t.Name, user)
+	if err != nil {
+		return err
+	}
+	return o.Host.RecordAudit(entity.AuditRecord{Operator: by, Tenant: t.Name, Reason: what, About: who.Ref().String()})
 }
 
 // Inspections implements httpapi.Admin.

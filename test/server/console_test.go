@@ -88,8 +88,17 @@ func (s *testServer) setFailingWebhook(t *testing.T) {
 		http.Error(w, string(body), http.StatusBadGateway)
 	}))
 	t.Cleanup(hook.Close)
-	_, err := s.Webhooks.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
-	must(t, err)
+	s.setWebhook(hook.URL)
+}
+
+// setWebhook gives the demo tenant a webhook by reloading the configuration.
+func (s *testServer) setWebhook(url string) {
+	next, demo := s.Config, s.Config.Tenants["demo"]
+	demo.Webhook = outbound.Webhook{URL: url, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true}
+	next.Tenants = maps.Clone(next.Tenants)
+	next.Tenants["demo"] = demo
+	s.Reread = func() (config.Config, error) { return next, nil }
+	s.Reload()
 }
 
 func (p *consoleClient) await(path, text string) {

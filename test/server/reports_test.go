@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"kith/gateway/httpapi"
-	"kith/internal/outbound"
 	"kith/internal/server/servertest"
 )
 
@@ -25,8 +24,7 @@ func TestReports_OperatorHandlesEscalation(t *testing.T) {
 		}
 	}))
 	t.Cleanup(hook.Close)
-	_, err := s.Webhooks.Change("demo", outbound.Webhook{URL: hook.URL, Secret: hookSecret, InsecureHTTP: true, InsecurePrivateAddresses: true})
-	must(t, err)
+	s.setWebhook(hook.URL)
 	var tribe struct {
 		ID json.Number `json:"conversation_id"`
 	}

@@ -38,13 +38,13 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 	text := textIn(shown, req.Language)
 	resp := &pb.GetTermsResponse{
 		Version: shown.Number, From: shown.From.UnixMilli(), Required: user.TermsRequired(v),
-		Language: text.Language, Text: text.Text, Accepted: user.LastConsent(v, user.Terms).GetVersion(),
+		Language: text.Language, Text: text.Markdown(), Accepted: user.LastConsent(v, user.Terms).GetVersion(),
 	}
 	if current != nil && all.Version(current.Number+1) != nil {
 		resp.Next = current.Number + 1
 	}
 	if old := all.Version(resp.Accepted); old != nil && old.Number != shown.Number {
-		resp.Changes = changes(textIn(old, text.Language).Text, text.Text)
+		resp.Changes = changes(textIn(old, text.Language).Markdown(), text.Markdown())
 	}
 	return resp, nil
 }

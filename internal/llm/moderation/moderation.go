@@ -50,8 +50,8 @@ const (
 	answer   direction = "answer"
 )
 
-// New validates c and returns a Reviewer. Call Close when it is no longer needed.
-func New(c Config) (*Reviewer, error) {
+// New validates c and returns a Reviewer that sends its requests through a tenant's share of pool.
+func New(c Config, pool *outbound.Pool, tenant uint32) (*Reviewer, error) {
 	b := builtIn()
 	if err := c.read(b); err != nil {
 		return nil, err
@@ -65,19 +65,24 @@ func New(c Config) (*Reviewer, error) {
 		if err != nil {
 			return nil, fmt.Errorf("moderation: %w", err)
 		}
+		client.UsePool(pool, tenant)
 		r.remotes = append(r.remotes, moderator{client})
 	}
 	if hook := c.Webhook.hook(); hook.Set() {
-		r.remotes = append(r.remotes, &webhook{hook, outbound.NewTransport(hook.InsecurePrivateAddresses), c.Rules})
+		r.remotes = append(r.remotes, &webhook{hook, pool.Transport(tenant, hook.InsecurePrivateAddresses), c.Rules})
 	}
 	return r, nil
 }
 
-// Close closes idle connections.
-func (r *Reviewer) Close() {
-	for _, remote := range r.remotes {
-		remote.close()
-	}
+// Unavailable returns a Reviewer whose reviews fail with ErrDown for the given reason.
+func Unavailable(reason error) *Reviewer {
+	return &Reviewer{rules: builtIn(), remotes: []remote{failingRemote{reason}}}
+}
+
+type failingRemote struct{ reason error }
+
+func (f failingRemote) review(context.Context, remoteRequest) (Verdict, error) {
+	return Verdict{}, f.reason
 }
 
 // WithPrecondition returns a copy of r that calls still before each retry of a remote review. If still

@@ -19,6 +19,7 @@ import (
 	signer "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"kith/internal/llm"
+	"kith/internal/outbound"
 )
 
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
@@ -32,11 +33,12 @@ var rules = map[string]Rule{
 
 func reviewer(t testing.TB, c Config) *Reviewer {
 	t.Helper()
-	r, err := New(c)
+	pool := outbound.NewPool()
+	r, err := New(c, pool, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(r.Close)
+	t.Cleanup(pool.Close)
 	return r
 }
 
@@ -236,8 +238,6 @@ func TestRemote_TextWaitsDuringOutage(t *testing.T) {
 
 // slowRemote passes every text after a delay.
 type slowRemote time.Duration
-
-func (slowRemote) close() {}
 
 func (delay slowRemote) review(ctx context.Context, _ remoteRequest) (Verdict, error) {
 	select {

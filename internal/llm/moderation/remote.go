@@ -40,7 +40,6 @@ const (
 // A remote is an external moderation service. Its errors never include the response body.
 type remote interface {
 	review(context.Context, remoteRequest) (Verdict, error)
-	close()
 }
 
 // remoteRequest is the request to a remote reviewer.
@@ -110,8 +109,6 @@ type moderator struct{ client *llm.Client }
 // such as "hate/threatening".
 var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
 
-func (m moderator) close() { m.client.Close() }
-
 func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error) {
 	req := llm.ModerateRequest{Text: q.Text}
 	if err := processors.Moderation.Admit(req); err != nil {
@@ -147,11 +144,9 @@ func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error)
 // A webhook is a remote that calls the tenant's backend.
 type webhook struct {
 	hook       outbound.Webhook
-	transport  *http.Transport
+	transport  http.RoundTripper
 	categories map[string]Rule
 }
-
-func (w *webhook) close() { w.transport.CloseIdleConnections() }
 
 func (w *webhook) review(ctx context.Context, q remoteRequest) (Verdict, error) {
 	body, err := w.post(ctx, q)

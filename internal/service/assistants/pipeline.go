@@ -57,7 +57,7 @@ type Pipeline struct {
 
 // NewPipeline returns a pipeline for one question. Call Admit on it first.
 func (w *Worker) NewPipeline(a *Assistant, asker entity.Caller, as Caller) *Pipeline {
-	c := &Pipeline{Assistant: a, Reviewer: w.Reviewer(w.tenants[asker.Tenant]), As: as, w: w, asker: asker}
+	c := &Pipeline{Assistant: a, Reviewer: w.Reviewer(asker.Tenant), As: as, w: w, asker: asker}
 	c.clearReceipt()
 	return c
 }

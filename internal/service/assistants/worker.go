@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -26,8 +27,10 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
 	"kith/internal/llm"
 	"kith/internal/llm/moderation"
+	"kith/internal/outbound"
 	"kith/internal/workgroup"
 )
 
@@ -42,8 +45,10 @@ const maxAnswers = 20_000
 type Deps struct {
 	Registry   *entity.Registry
 	Secret     entity.Secret
-	Assistants map[string]Config            // by name; validated
-	Tenants    map[string]moderation.Config // by name; validated
+	Assistants map[string]Config // by name; validated
+	Tenants    *tenancy.Registry
+	Review     func(*tenancy.Tenant) moderation.Config // returns validated settings
+	Pool       *outbound.Pool                          // for moderation requests
 	// Reviewers returns the display names of a tenant's external moderation services, for receipts.
 	Reviewers func(entity.Tenant) []string
 	Log       *slog.Logger
@@ -52,7 +57,7 @@ type Deps struct {
 
 // A Node executes entity calls. It is implemented by host.Host.
 type Node interface {
-	invoke.Node
+	invoke.Submitter
 	Now() time.Time
 }
 
@@ -148,25 +153,23 @@ func (a *Assistant) count(asker entity.Ref, requests int) *userSlots {
 // until Serve is called.
 type Worker struct {
 	deps       Deps
-	assistants map[string]*Assistant           // by name
-	reviewers  map[string]*moderation.Reviewer // by tenant name
+	assistants map[string]*Assistant // by name
+	reviewers  *tenancy.Slot[reviewer]
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
 	workers *workgroup.Group
-	node    Node                     // set by Serve
-	tenants map[entity.Tenant]string // tenant names; set by Serve
+	node    Node // set by Serve
 
 	mu      sync.Mutex                                   // guards the fields below
 	answers map[entity.Ref]map[uint64]context.CancelFunc // by conversation and question
 	count   int
 }
 
-// New creates a Worker, with a client for each assistant and a reviewer for each tenant. It fails if an
-// API key file cannot be read.
+// New creates a Worker, with a client for each assistant. It fails if an API key file cannot be read.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
-		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*moderation.Reviewer{}, workers: workgroup.New(deps.Log),
+		deps: deps, assistants: map[string]*Assistant{}, workers: workgroup.New(deps.Log),
 		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
 	for name, c := range deps.Assistants {
@@ -176,23 +179,14 @@ func New(deps Deps) (w *Worker, err error) {
 		}
 		w.assistants[name] = newAssistant(name, c, client)
 	}
-	for name, c := range deps.Tenants {
-		if w.reviewers[name], err = moderation.New(c); err != nil {
-			return nil, fmt.Errorf("tenants.%s.review.%w", name, err)
-		}
-	}
+	w.reviewers = tenancy.NewSlot(w.newReviewer)
 	w.metrics, err = newMetrics(deps.Metrics)
 	return w, err
 }
 
 // Serve starts processing events and returns immediately. Call it once.
 func (w *Worker) Serve(node Node) {
-	w.node, w.tenants = node, map[entity.Tenant]string{}
-	for name := range w.deps.Tenants {
-		if t, ok := node.Tenant(name); ok {
-			w.tenants[t] = name
-		}
-	}
+	w.node = node
 	w.workers.MarkReady()
 }
 
@@ -202,9 +196,6 @@ func (w *Worker) Stop() {
 	w.workers.Stop(context.Background(), 0)
 	for _, a := range w.assistants {
 		a.Client.Close()
-	}
-	for _, r := range w.reviewers {
-		r.Close()
 	}
 }
 
@@ -219,17 +210,48 @@ func (w *Worker) Yield() {
 	}
 }
 
-// Assistant looks up a tenant's assistant by name or user ID, and returns nil if there is none. It must
-// not be called before Serve.
+// Assistant looks up a tenant's assistant by name or user ID, and returns nil if there is none.
 func (w *Worker) Assistant(t entity.Tenant, name string) *Assistant {
-	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && a.Serves(w.tenants[t]) {
+	tenant := w.deps.Tenants.Get(t)
+	if a := w.assistants[strings.TrimPrefix(name, entity.AssistantPrefix)]; a != nil && tenant != nil && a.Serves(tenant.Name) {
 		return a
 	}
 	return nil
 }
 
-// Reviewer returns the moderation reviewer for the named tenant.
-func (w *Worker) Reviewer(tenant string) *moderation.Reviewer { return w.reviewers[tenant] }
+// reviewer is the result of building a tenant's moderation.Reviewer from config.
+type reviewer struct {
+	*moderation.Reviewer
+	config moderation.Config
+	err    error
+}
+
+func (w *Worker) newReviewer(t *tenancy.Tenant, old *reviewer) *reviewer {
+	r := &reviewer{config: w.deps.Review(t)}
+	if old != nil && reflect.DeepEqual(old.config, r.config) {
+		return old
+	}
+	if r.Reviewer, r.err = moderation.New(r.config, w.deps.Pool, uint32(t.Number)); r.err != nil {
+		r.Reviewer = moderation.Unavailable(r.err)
+	}
+	return r
+}
+
+// LoadKeys reads the API key file of a tenant's moderation service, if it has one.
+func (w *Worker) LoadKeys(t *tenancy.Tenant) error {
+	if w.deps.Review(t).Moderation.KeyFile != "" && w.reviewers.Of(t).err != nil {
+		return fmt.Errorf("review.%w", w.reviewers.Of(t).err)
+	}
+	return nil
+}
+
+// Reviewer returns a tenant's moderation reviewer. If the tenant has been removed, all reviews fail.
+func (w *Worker) Reviewer(t entity.Tenant) *moderation.Reviewer {
+	if r := w.reviewers.Of(w.deps.Tenants.Get(t)); r != nil {
+		return r.Reviewer
+	}
+	return moderation.Unavailable(errors.New("the tenant has been removed"))
+}
 
 // Wants implements host.Consumer.
 func (w *Worker) Wants(entity.Tenant) bool { return true }

@@ -43,7 +43,7 @@ func (t tenant) age(id string) (*age, error) {
 	return a, nil
 }
 
-func (t tenant) asksAge() bool { return user.AskAge.Of(t.Host.Policy(t.number)) }
+func (t tenant) asksAge() bool { return user.AskAge.Of(t.policy) }
 
 // reportedUser is a user who was reported as underage.
 type reportedUser struct {

@@ -12,6 +12,8 @@ import (
 
 	"kith/actors/cluster"
 	"kith/actors/entity"
+	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/internal/monitor"
 	"kith/internal/service/files"
@@ -19,12 +21,12 @@ import (
 	"kith/internal/service/webhooks"
 )
 
-// A Server holds the server details that do not change at run time.
+// A Server holds the server details.
 type Server struct {
 	Name    string    `json:"name"` // node name or host name
 	Version string    `json:"version"`
 	Started time.Time `json:"started"`
-	Tenants []string  `json:"tenants"` // sorted
+	Tenants []string  `json:"tenants"` // configured tenants first; set for each response
 	Socket  string    `json:"socket"`  // path of the operator socket
 	Mailbox bool      `json:"mailbox"` // whether the development mailbox is enabled
 }
@@ -52,8 +54,9 @@ type Console struct {
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
 
-	recent recentInspections
-	stats  tableStats
+	recent  recentInspections
+	stats   tableStats
+	notices tenancy.Summary[[]monitor.Notice]
 }
 
 // none is an empty request or response.
@@ -110,18 +113,12 @@ const maxCounted = 1000
 
 func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error) {
 	o.Server = c.Server
+	o.Server.Tenants = namesOf(c.Host.Served.All())
 	if o.Report, err = c.Monitor.Report(req.Span); err != nil {
 		return o, err
 	}
 	o.Notices = append(o.Notices, c.Notices()...)
-	for _, name := range c.Server.Tenants {
-		number, _ := c.Host.Tenant(name)
-		if s, _ := c.Webhooks.Status(number); s.Failures > 0 {
-			o.Notices = append(o.Notices, monitor.Notice{What: "The webhook for " + name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: name})
-		}
-		t := tenant{Console: c, name: name, number: number}
-		o.Notices = append(append(o.Notices, t.reportNotices()...), t.ageNotices()...)
-	}
+	o.Notices = append(o.Notices, c.notices.Get(c.Host.Served, time.Now(), c.tenantNotices)...)
 	switch o.DeadLetters, err = c.Host.CountDeadLetters(maxCounted); {
 	case err != nil: // Still return the overview, which matters most when the store is damaged.
 		o.Notices = append(o.Notices, monitor.Notice{What: "The dead letters cannot be read", Why: err.Error(), Page: "log"})
@@ -132,9 +129,30 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	return o, nil
 }
 
+// maxListedTenants limits the tenants that an error message lists.
+const maxListedTenants = 100
+
+func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice) {
+	for _, of := range all {
+		if s, _ := c.Webhooks.Status(of.Number); s.Failures > 0 {
+			notices = append(notices, monitor.Notice{What: "The webhook for " + of.Name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: of.Name})
+		}
+		t := tenant{Console: c, name: of.Name, number: of.Number, policy: of.Policy}
+		notices = append(append(notices, t.reportNotices()...), t.ageNotices()...)
+	}
+	return notices
+}
+
+func namesOf(all []*tenancy.Tenant) (names []string) {
+	for _, t := range all {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
 // tenantRequest is the part of a request that selects a tenant.
 type tenantRequest struct {
-	Tenant string `json:"tenant"` // optional if there is only one tenant
+	Tenant string `json:"tenant"` // optional if there is only one configured tenant
 }
 
 // A tenant is a Console scoped to one operator and one tenant.
@@ -142,15 +160,14 @@ type tenant struct {
 	*Console
 	operator, name string
 	number         entity.Tenant
+	policy         *policy.Policy
 }
 
 func (c *Console) tenant(operator string, req tenantRequest) (tenant, error) {
-	if req.Tenant == "" && len(c.Server.Tenants) == 1 {
-		req.Tenant = c.Server.Tenants[0]
+	t := c.Host.Served.Named(req.Tenant)
+	if t == nil {
+		all := c.Host.Served.All()
+		return tenant{}, errConsoleTenantNotFound.With(strings.Join(namesOf(all[:min(len(all), maxListedTenants)]), ", "))
 	}
-	number, ok := c.Host.Tenant(req.Tenant)
-	if !ok {
-		return tenant{}, errConsoleTenantNotFound.With(strings.Join(c.Server.Tenants, ", "))
-	}
-	return tenant{c, operator, req.Tenant, number}, nil
+	return tenant{c, operator, t.Name, t.Number, t.Policy}, nil
 }

@@ -70,7 +70,7 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 		all.Counted = 1
 	}
 	for name, d := range c.Host.Registry.TableSchemas() {
-		size, pol := n.Size(d), c.Host.Policy(t.number)
+		size, pol := n.Size(d), t.policy
 		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, retentionText(d, pol), d.Export != "", isErasedWithUser(name, d, pol)})
 	}
 	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })

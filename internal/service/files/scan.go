@@ -9,12 +9,13 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
 	"kith/internal/legal/processors"
 )
 
 const (
-	// MaxScans limits concurrent requests to one tenant's scanner.
-	MaxScans = 8
+	// maxScans limits concurrent requests to one tenant's scanner.
+	maxScans = 8
 	// scanTimeout limits one scan request. A scanner that needs longer should return an empty response,
 	// which is retried later.
 	scanTimeout = 10 * time.Second
@@ -24,8 +25,16 @@ const (
 type scanner struct {
 	Scanner
 	tenant string
+	number entity.Tenant
 	slots  chan struct{}
 	down   atomic.Bool
+}
+
+func (s *Service) newScanner(t *tenancy.Tenant, old *scanner) *scanner {
+	if old != nil && old.Scanner == s.Scanner(t) {
+		return old
+	}
+	return &scanner{Scanner: s.Scanner(t), tenant: t.Name, number: t.Number, slots: make(chan struct{}, maxScans)}
 }
 
 // scanRequest is the request body sent to a scanner, in the Standard Webhooks format.
@@ -52,7 +61,10 @@ func (s *Service) scan(e entity.JournalEntry) error {
 	if err != nil || waits.File == nil {
 		return err
 	}
-	sc, f, owner := s.scanners[e.Ref.Tenant], waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
+	sc, f, owner := s.scanners.Of(s.Tenants.Get(e.Ref.Tenant)), waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
+	if sc == nil {
+		return nil // The tenant has been removed.
+	}
 	sc.slots <- struct{}{}
 	refused, err := s.verdict(sc, scanRequest{"file.scan", time.UnixMilli(f.At).UTC(), scanData{
 		Tenant: sc.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: s.link(owner, f.Ref),
@@ -82,6 +94,11 @@ func (s *Service) verdict(sc *scanner, req scanRequest) (refused *bool, err erro
 	if err != nil {
 		return nil, err
 	}
+	release, err := s.Pool.Acquire(uint32(sc.number))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	ctx, cancel := context.WithTimeout(s.group.Context(), scanTimeout)
 	defer cancel()
 	answer, err := s.Post(ctx, sc.webhook(), req.Data.Ref, body)

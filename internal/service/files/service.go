@@ -28,6 +28,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
+	"kith/actors/tenancy"
 	"kith/gateway/ratelimit"
 	"kith/internal/media"
 	"kith/internal/outbound"
@@ -38,7 +39,6 @@ import (
 // A Node executes calls on entities. host.Host implements it.
 type Node interface {
 	Await(c *entity.Call) (proto.Message, error)
-	Tenant(name string) (entity.Tenant, bool)
 }
 
 // Deps are the dependencies of a Service.
@@ -49,8 +49,10 @@ type Deps struct {
 	Dir          string // directory for unfinished uploads
 	KeepFree     uint64 // disk space reserved for messages, in bytes
 	MaxTransfers int
-	MemoryBytes  int64              // memory limit for media processing
-	Scanners     map[string]Scanner // by tenant name
+	MemoryBytes  int64 // memory limit for media processing
+	Tenants      *tenancy.Registry
+	Scanner      func(*tenancy.Tenant) Scanner
+	Pool         *outbound.Pool // for scanner requests
 	Post         func(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error)
 	Log          *slog.Logger
 	Metrics      prometheus.Registerer
@@ -70,8 +72,8 @@ type Service struct {
 	deletionMu sync.RWMutex // write-locked by WithoutDeletions, read-locked by each deletion
 
 	group    *workgroup.Group
-	node     Node // Serve sets node, scanners and link
-	scanners map[entity.Tenant]*scanner
+	node     Node // Serve sets node and link
+	scanners *tenancy.Slot[scanner]
 	link     func(owner entity.Caller, ref string) string
 
 	failure atomic.Pointer[error] // error from the most recent store operation, or nil
@@ -91,6 +93,7 @@ func New(deps Deps) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{Deps: deps, opened: time.Now(), metrics: m, group: workgroup.New(deps.Log)}
+	s.scanners = tenancy.NewSlot(s.newScanner)
 	s.cleaner.MemoryBytes, s.losses.objects = deps.MemoryBytes, map[string]loss{}
 	s.transfers = transfers{limit: deps.MaxTransfers, metrics: m, delays: ratelimit.NewBuckets[ratelimit.User](), of: map[ratelimit.User]*userTransfers{}}
 	return s, nil
@@ -98,11 +101,7 @@ func New(deps Deps) (*Service, error) {
 
 // Serve starts the service. link returns the URL from which a scanner can download a file.
 func (s *Service) Serve(node Node, link func(owner entity.Caller, ref string) string) {
-	s.node, s.link, s.scanners = node, link, map[entity.Tenant]*scanner{}
-	for name, sc := range s.Scanners {
-		t, _ := node.Tenant(name) // The tenant exists, because the node uses the same configuration.
-		s.scanners[t] = &scanner{Scanner: sc, tenant: name, slots: make(chan struct{}, MaxScans)}
-	}
+	s.node, s.link = node, link
 	s.group.MarkReady()
 	s.group.Go(s.probe) // Runs until the store responds or Stop is called.
 }

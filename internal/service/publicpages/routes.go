@@ -2,7 +2,6 @@ package publicpages
 
 import (
 	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,8 +24,9 @@ import (
 
 // A Site associates a tenant with its public URL.
 type Site struct {
-	Tenant entity.Tenant
-	URL    string // base URL of the tenant's web client
+	Tenant  entity.Tenant
+	URL     string // base URL of the tenant's web client
+	Default bool   // set for the only configured tenant
 }
 
 func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
@@ -38,9 +38,9 @@ const (
 	htmlType         = "text/html; charset=utf-8"
 	// robots is the content of robots.txt. It restricts crawlers to public content.
 	robots = "User-agent: *\nAllow: " + Prefix + "\nAllow: " + SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
-	// maxSites limits the number of tenants searched for a page. Additional tenants need their own host
+	// MaxSites limits the number of tenants searched for a page. Additional tenants need their own host
 	// names.
-	maxSites = 16
+	MaxSites = 16
 	// maxPublicImageBytes limits the size of an image on a public page. It fits the worst-case thumbnail,
 	// 6.6 MB of noise with an alpha channel.
 	maxPublicImageBytes = 7 << 20
@@ -60,7 +60,7 @@ type visitorKey struct {
 
 // A Service serves the public pages. All exported fields are required.
 type Service struct {
-	Sites      func() []Site
+	Sites      func(host string) []Site // returns up to MaxSites tenants that may have pages at host
 	Tenant     func(name string) (entity.Tenant, bool)
 	Processors func(entity.Tenant) processors.Register
 	Files      *files.Service
@@ -90,7 +90,7 @@ func (s *Service) serve(x *httpapi.Exchange) *httpapi.Problem {
 	if !ok {
 		return pageNotFound(x)
 	}
-	return s.servePublic(x, sitesAt(s.Sites(), x.Host()), place)
+	return s.servePublic(x, s.Sites(x.Host()), place)
 }
 
 // limit applies the visitor's rate limit for pages or for images.
@@ -108,7 +108,7 @@ func (s *Service) limit(x *httpapi.Exchange, image bool) *httpapi.Problem {
 func (s *Service) serveRobots(x *httpapi.Exchange) *httpapi.Problem {
 	x.Ctx.SetContentType("text/plain; charset=utf-8")
 	x.Ctx.SetBodyString(robots)
-	if there := sitesAt(s.Sites(), x.Host()); len(there) > 0 {
+	if there := s.Sites(x.Host()); len(there) > 0 {
 		x.Ctx.Response.AppendBodyString("Sitemap: " + there[0].origin() + SitemapPath + "\n")
 	}
 	return nil
@@ -122,7 +122,7 @@ func (s *Service) serveProcessors(x *httpapi.Exchange) *httpapi.Problem {
 	}
 	args := x.Ctx.QueryArgs()
 	tenant, found := s.Tenant(string(args.Peek("tenant")))
-	if there := sitesAt(s.Sites(), x.Host()); len(args.Peek("tenant")) == 0 && len(there) == 1 {
+	if there := s.Sites(x.Host()); len(args.Peek("tenant")) == 0 && (len(there) == 1 || len(there) > 1 && there[0].Default) {
 		tenant, found = there[0].Tenant, true
 	}
 	if !found {
@@ -156,19 +156,6 @@ func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
 		*numbers[i] = n
 	}
 	return place, true
-}
-
-// sitesAt returns up to maxSites sites that match host. If none match, all sites are candidates, and the
-// tribe id determines the tenant.
-func sitesAt(all []Site, host string) []Site {
-	there := slices.DeleteFunc(slices.Clone(all), func(s Site) bool {
-		u, err := url.Parse(s.URL)
-		return err != nil || !strings.EqualFold(u.Hostname(), host)
-	})
-	if len(there) == 0 {
-		there = all
-	}
-	return there[:min(len(there), maxSites)]
 }
 
 // servePublic serves a page or image from the first of sites where it exists.

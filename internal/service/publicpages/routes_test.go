@@ -11,7 +11,7 @@ import (
 // Transfers and turns are shared out by caller, and a rented server has 65,536 networks of 64 bits.
 func TestPublicPages_RateLimitIsPerNetwork(t *testing.T) {
 	t.Parallel()
-	s := httpapitest.Start(t, (&Service{Sites: func() []Site { return []Site{{Tenant: 1}} }}).Mount)
+	s := httpapitest.Start(t, (&Service{Sites: func(string) []Site { return []Site{{Tenant: 1}} }}).Mount)
 	addresses := []string{"2001:db8:1:1::1", "2001:db8:1:2::1", "2001:db8:2:1::1"}
 	callers := make(chan entity.Caller, len(addresses))
 	s.Answer(func(c *entity.Call) entity.Result {

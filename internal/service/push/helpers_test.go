@@ -24,6 +24,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/storage"
 )
 
@@ -101,8 +102,11 @@ func (fx *fixture) start() {
 	fx.db, err = storage.Open(storage.Config{FS: fx.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
 	must(fx.t, err)
 	fx.reg = reg.WithSecret(fx.db.Secret())
+	tenants := new(tenancy.Registry)
+	tenants.Update([]*tenancy.Tenant{{Name: "acme", Number: 1}}, nil) // The host adds the policy.
 	fx.worker, err = New(Deps{
-		Registry: fx.reg, Secret: fx.db.Secret(), Tenants: map[string]Config{"acme": fx.config}, Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
+		Registry: fx.reg, Secret: fx.db.Secret(), Tenants: tenants, Settings: func(*tenancy.Tenant) Config { return fx.config },
+		Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
 	})
 	must(fx.t, err)
 	fx.worker.attemptTimeout = testTimeout // No test depends on how fast the machine is.
@@ -114,7 +118,7 @@ func (fx *fixture) start() {
 	pol.Push = fx.config.Offer()
 	fx.host, err = host.Start(host.Config{
 		Registry: fx.reg, Storage: fx.db, Consumers: map[string]host.Consumer{ConsumerName: fx.worker}, Log: log,
-		Tenants: map[string]*policy.Policy{"acme": &pol}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{"acme": &pol}, Served: tenants, Fatal: func(err error) { panic(err) },
 	})
 	must(fx.t, err)
 	fx.tenant, _ = fx.host.Tenant("acme")

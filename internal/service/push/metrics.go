@@ -60,7 +60,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 }
 
 func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {
-	m.attempts.WithLabelValues(t.name, label(p), outcome).Inc()
+	m.attempts.WithLabelValues(t.label, label(p), outcome).Inc()
 }
 
 func label(p pb.PushAddress_Provider) string { return strings.ToLower(p.String()) }

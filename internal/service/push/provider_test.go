@@ -54,7 +54,7 @@ func TestFCM_RequestFormat(t *testing.T) {
 	must(t, err)
 	fx := newFixture(t, Config{FCM: FCM{KeyFile: inFile(t, string(account))}}, func(w *Worker) {
 		s.trusted(w)
-		w.byName["acme"].providers[pb.PushAddress_FCM].(*fcm).url = s.URL
+		w.tenant(1).providers[pb.PushAddress_FCM].(*fcm).url = s.URL
 	})
 	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "bob:APA91"})
 	id := fx.direct("bob")
@@ -110,7 +110,7 @@ func TestAPNs_RequestFormat(t *testing.T) {
 	must(t, err)
 	fx := newFixture(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
 		s.trusted(w)
-		w.byName["acme"].providers[pb.PushAddress_APNS].(*apns).url = s.URL
+		w.tenant(1).providers[pb.PushAddress_APNS].(*apns).url = s.URL
 	})
 	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "00FC13AD"})
 	id := fx.direct("bob")

@@ -61,7 +61,7 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	q, waits := w.queues[e.Ref]
 	if !waits {
 		q = &eventQueue{ref: e.Ref}
-		if t := w.tenants[e.Ref.Tenant]; t != nil && e.Ref.Kind == pb.Kind_CONVERSATION {
+		if t := w.tenant(e.Ref.Tenant); t != nil && e.Ref.Kind == pb.Kind_CONVERSATION {
 			q.wait = t.wait
 		}
 		w.queues[e.Ref] = q

@@ -46,7 +46,7 @@ func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
 		s.pending = target
 		return
 	}
-	s := &sender{deviceKey: e, tenant: w.tenants[e.tenant]}
+	s := &sender{deviceKey: e, tenant: w.tenant(e.tenant)}
 	switch {
 	case s.tenant == nil || w.group.Context().Err() != nil:
 	case !w.enter(s, poolKeyOf(e.tenant, target)):
@@ -113,8 +113,8 @@ func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
 	}
 	kind := composed.Address.Provider
 	a := sendResult{outcome: unconfigured}
-	if to := s.tenant.providers[kind]; to != nil {
-		a = w.send(s, to, w.buildPayload(s, composed))
+	if t := w.tenant(s.deviceKey.tenant); t != nil && t.providers[kind] != nil { // s.tenant may have outdated providers.
+		a = w.send(s, t.providers[kind], w.buildPayload(s, composed))
 	}
 	w.metrics.count(s.tenant, kind, a.outcome)
 	switch {

@@ -15,6 +15,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
 	"kith/internal/legal"
 	"kith/internal/outbound"
 	"kith/internal/workgroup"
@@ -36,16 +37,17 @@ const (
 type Deps struct {
 	Registry *entity.Registry
 	Secret   entity.Secret
-	Tenants  map[string]Config // by tenant name; must be validated
-	Version  string            // server version for the User-Agent header
-	Now      func() time.Time  // clock for request signatures
+	Tenants  *tenancy.Registry
+	Settings func(*tenancy.Tenant) Config // returns validated settings
+	Version  string                       // server version for the User-Agent header
+	Now      func() time.Time             // clock for request signatures
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 }
 
 // A Node executes a Worker's entity calls. host.Host implements it.
 type Node interface {
-	invoke.Node
+	invoke.Submitter
 	// WithView calls look with a View of the caller's user entity, and blocks until look returns.
 	WithView(who entity.Caller, look func(v *entity.View)) *entity.Error
 }
@@ -56,7 +58,7 @@ type Worker struct {
 	deps           Deps
 	net            *httpClient
 	metrics        *metrics
-	byName         map[string]*tenant
+	tenants        *tenancy.Slot[tenant]
 	translators    map[string]func(string) string // by language
 	sentType       uint32                         // event type of MessageSent
 	givenUpType    uint32                         // event type of PushGivenUp
@@ -71,7 +73,6 @@ type Worker struct {
 	epoch atomic.Uint64 // incremented by Yield
 
 	mu      sync.Mutex // guards the fields below
-	tenants map[entity.Tenant]*tenant
 	queues  map[entity.Ref]*eventQueue
 	events  int // total across all queues
 	senders map[deviceKey]*sender
@@ -80,10 +81,11 @@ type Worker struct {
 
 // tenant holds one tenant's providers and concurrency limits.
 type tenant struct {
-	name            string
+	name, label     string
+	config          Config
+	err             error // why providers is empty
 	wait            time.Duration
 	providers       map[pb.PushAddress_Provider]provider
-	web             *webPush
 	browsers        semaphore // limits attempts at responsive but unknown Web Push services
 	unproven        semaphore // limits attempts at new or unresponsive providers
 	unprovenSenders int       // senders for unproven providers; guarded by Worker.mu
@@ -91,34 +93,49 @@ type tenant struct {
 	recipients map[string]*recipient // by user ID; guarded by Worker.mu
 }
 
-// New returns a Worker. It fails if a provider's key cannot be loaded or the metrics cannot be registered.
+// New returns a Worker. It fails if the metrics cannot be registered.
 func New(deps Deps) (*Worker, error) {
 	w := &Worker{
-		deps: deps, net: newHTTPClient(deps), byName: map[string]*tenant{}, attemptTimeout: attemptTimeout,
+		deps: deps, net: newHTTPClient(deps), attemptTimeout: attemptTimeout,
 		translators: map[string]func(string) string{"ru": legal.Translator("ru"), "zh": legal.Translator("zh")},
 		sentType:    numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
 		inFlight: make(semaphore, maxInFlight), ready: make(chan *eventQueue, entity.MaxConcurrentEvents),
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
-	for name, c := range deps.Tenants {
-		providers, err := c.providers(w.net)
-		if err != nil {
-			return nil, fmt.Errorf("tenants.%s.push.%w", name, err)
-		}
-		w.byName[name] = &tenant{
-			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
-			browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), recipients: map[string]*recipient{},
-		}
-	}
+	w.tenants, w.group = tenancy.NewSlot(w.newTenant), workgroup.New(deps.Log)
 	var err error
 	w.metrics, err = newMetrics(deps.Metrics)
-	for _, t := range w.byName { // Initialize the series, so that the failure rate alert has a denominator.
-		for kind := range t.providers {
-			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
-		}
-	}
-	w.group = workgroup.New(deps.Log)
 	return w, err
+}
+
+func (w *Worker) newTenant(of *tenancy.Tenant, old *tenant) *tenant {
+	c := w.deps.Settings(of)
+	if old != nil && old.config == c {
+		return old
+	}
+	t := &tenant{
+		name: of.Name, label: of.Label(), config: c, wait: cmp.Or(c.Wait, defaultWait),
+		browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), recipients: map[string]*recipient{},
+	}
+	if t.providers, t.err = c.providers(w.net); t.err == nil {
+		t.providers[pb.PushAddress_WEB_PUSH].(*webPush).key = w.deps.Secret.PushKey(of.Number)
+	}
+	for kind := range t.providers { // Initialize the series, so that the failure rate alert has a denominator.
+		w.metrics.attempts.WithLabelValues(t.label, label(kind), accepted)
+	}
+	return t
+}
+
+// tenant returns a tenant's state, or nil if the tenant has been removed.
+func (w *Worker) tenant(t entity.Tenant) *tenant { return w.tenants.Of(w.deps.Tenants.Get(t)) }
+
+// LoadKeys reads a tenant's key files, if it has any. It also initializes the metrics of a tenant that has
+// its own label.
+func (w *Worker) LoadKeys(t *tenancy.Tenant) error {
+	if offer := w.deps.Settings(t).Offer(); (offer.FCM || offer.APNs || t.Label() == t.Name) && w.tenants.Of(t).err != nil {
+		return fmt.Errorf("push.%w", w.tenants.Of(t).err)
+	}
+	return nil
 }
 
 func numberOf(event proto.Message) uint32 {
@@ -127,14 +144,8 @@ func numberOf(event proto.Message) uint32 {
 
 // Serve starts sending notifications in the background. It must be called only once.
 func (w *Worker) Serve(node Node) {
-	tenants := map[entity.Tenant]*tenant{}
-	for name, t := range w.byName {
-		if number, ok := node.Tenant(name); ok {
-			tenants[number], t.web.key = t, w.deps.Secret.PushKey(number)
-		}
-	}
 	w.mu.Lock()
-	w.node, w.tenants = node, tenants
+	w.node = node
 	w.mu.Unlock()
 	for range maxRounds {
 		w.group.Go(w.runRounds)

@@ -92,7 +92,7 @@ func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, Config{}, nil).worker
-	tenant, got := w.byName["acme"], make(chan string, maxUnproven+1)
+	tenant, got := w.tenant(1), make(chan string, maxUnproven+1)
 	try := func(user, service string) {
 		s := &sender{deviceKey: deviceKey{user: user}, tenant: tenant}
 		w.mu.Lock()
@@ -118,7 +118,7 @@ func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, Config{}, nil).worker
-	tenant := w.byName["acme"]
+	tenant := w.tenant(1)
 	for range maxUnproven {
 		tenant.unproven <- struct{}{}
 	}

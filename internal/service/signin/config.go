@@ -90,9 +90,6 @@ func (c Config) LacksSignUpMethod(p *policy.Policy) bool {
 	return user.CreateUsers.Of(p) && c.Mail.Server == "" && c.Phone.URL == "" && len(c.Providers) == 0 && !passwordSignUp.Of(p)
 }
 
-// Connections returns the maximum number of outbound connections that the tenant's sign-in can use.
-func (c Config) Connections() int { return (3 + len(c.Providers)) * maxUpstreamRequests }
-
 var (
 	numberStart   = regexp.MustCompile(`^\+[1-9][0-9]{0,8}$`)
 	networkNumber = regexp.MustCompile(`^AS[1-9][0-9]*$`)

@@ -25,8 +25,10 @@ import (
 	"kith/actors/pb"
 	"kith/actors/policy"
 	"kith/actors/sim"
+	"kith/actors/tenancy"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
+	"kith/internal/outbound"
 	"kith/internal/service/webhooks"
 )
 
@@ -79,11 +81,19 @@ func newFixture(t *testing.T, keys ...any) *fixture {
 	must(t, err)
 	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &pol, Key: key}}
 	fx.server.SetPolicy(pol)
-	fx.Service = New(Deps{Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil))})
+	fx.Service = New(Deps{
+		Tenants: new(tenancy.Registry), Settings: func(t *tenancy.Tenant) *Tenant { return t.Settings.(*Tenant) }, Page: func() string { return page }, Pool: outbound.NewPool(),
+		Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil)),
+	})
 	fx.timeout = time.Minute // Hashing can be slow on a busy machine.
 	fx.after = func(time.Duration) <-chan time.Time { return time.After(0) }
 	fx.Set(fx.tenant)
 	return fx
+}
+
+// Set adds a tenant, or changes its settings.
+func (fx *fixture) Set(t Tenant) {
+	fx.Tenants.Update([]*tenancy.Tenant{{Name: t.Name, Number: t.Number, Host: hostOf(t.URL), Settings: &t}}, nil)
 }
 
 func (fx *fixture) configure(c Config) {

@@ -36,5 +36,5 @@ func (s *Service) initMetrics(tenant string) {
 }
 
 func (rq *request) countCode(c *pb.Credential, outcome string) {
-	rq.codes.WithLabelValues(rq.Name, channels[c.Method], outcome).Inc()
+	rq.codes.WithLabelValues(rq.label, channels[c.Method], outcome).Inc()
 }

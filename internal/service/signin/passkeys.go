@@ -22,14 +22,14 @@ const maxModulusBits = 4096
 
 // relyingParty returns the tenant's WebAuthn relying party. It requires user verification (biometrics or a
 // PIN), so a passkey counts as two factors.
-func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
+func (rq *request) relyingParty() (*webauthn.WebAuthn, error) {
 	config := &webauthn.Config{
-		RPID: t.host(), RPDisplayName: t.host(), RPOrigins: []string{t.url()},
+		RPID: rq.host(), RPDisplayName: rq.host(), RPOrigins: []string{rq.url()},
 		AuthenticatorSelection: protocol.AuthenticatorSelection{
 			ResidentKey: protocol.ResidentKeyRequirementRequired, RequireResidentKey: protocol.ResidentKeyRequired(), UserVerification: protocol.VerificationRequired,
 		},
 	}
-	for _, origin := range t.PasskeyOrigins {
+	for _, origin := range rq.PasskeyOrigins {
 		if protocol.IsOpaqueOrigin(origin) {
 			config.RPOpaqueOrigins = append(config.RPOpaqueOrigins, origin)
 		} else {
@@ -37,7 +37,7 @@ func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
 		}
 	}
 	party, err := webauthn.New(config)
-	if err != nil || net.ParseIP(t.host()) != nil {
+	if err != nil || net.ParseIP(rq.host()) != nil {
 		return nil, errPasskeysUnavailable
 	}
 	return party, nil

@@ -130,7 +130,7 @@ func TestPassword_HashNeedsTenantPepper(t *testing.T) {
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
 	in := func(n entity.Tenant) *request {
-		return &request{Service: fx.Service, ctx: t.Context(), tenant: &tenant{Tenant: Tenant{Number: n}}, device: "phone"}
+		return &request{Service: fx.Service, ctx: t.Context(), tenant: &tenant{Tenant: &Tenant{Number: n}}, device: "phone"}
 	}
 	at, err := in(1).loadAccount(ann.tokens.UserId)
 	must(t, err)

@@ -19,7 +19,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,7 +29,9 @@ import (
 	"kith/actors/invoke"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/actors/user"
+	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/outbound"
 )
@@ -60,6 +61,10 @@ type Deps struct {
 	Secret    entity.Secret    // the store's secret, for hashes of names and passwords that must survive a restore
 	Monotonic func() time.Time // the clock for rate limits
 	Post      func(ctx context.Context, hook outbound.Webhook, id string, body []byte) (answer []byte, err error)
+	Tenants   *tenancy.Registry
+	Settings  func(*tenancy.Tenant) *Tenant // returns nil if the tenant does not use the built-in sign-in
+	Page      func() string                 // returns the web client's URL for tenants without Config.URL
+	Pool      *outbound.Pool
 	Mailbox   *Mailbox // captures codes if no delivery is configured; nil except on a development server
 	Log       *slog.Logger
 	Metrics   prometheus.Registerer
@@ -74,7 +79,6 @@ type Tenant struct {
 	Audience string
 	GeoIP    GeoIP
 	Key      ed25519.PrivateKey // signs tokens; also keys codes and tickets, because it is never backed up
-	Page     func() string      // returns the web client's URL; used if Config.URL is empty
 }
 
 // Service handles the sign-in methods of all tenants. It is safe for concurrent use.
@@ -85,31 +89,42 @@ type Service struct {
 	timeout  time.Duration                        // requestTimeout, except in tests
 	after    func(time.Duration) <-chan time.Time // time.After, except in tests
 	codes    *prometheus.CounterVec
-
-	mu      sync.RWMutex // guards tenants
-	tenants map[entity.Tenant]*tenant
+	tenants  *tenancy.Slot[tenant]
 }
 
-// A tenant is the runtime state of a Tenant. It is immutable; Set replaces it.
+// A tenant is the runtime state of a Tenant. It is immutable.
 type tenant struct {
-	Tenant
+	*Tenant
+	label                                       string
+	suspended                                   bool
 	tickets                                     ticketCodec
 	providers                                   map[string]*provider
 	mailUpstream, phoneUpstream, breachUpstream upstream
 }
 
-// New returns a Service without tenants.
+// New returns a Service.
 func New(deps Deps) *Service {
-	return &Service{
+	s := &Service{
 		Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), timeout: requestTimeout, after: time.After,
-		codes: newCodeCounter(deps.Metrics), tenants: map[entity.Tenant]*tenant{},
+		codes: newCodeCounter(deps.Metrics),
 	}
+	s.tenants = tenancy.NewSlot(s.newTenant)
+	for _, t := range deps.Tenants.All() {
+		if deps.Settings(t) != nil {
+			s.initMetrics(t.Label())
+		}
+	}
+	return s
 }
 
-// Set adds a tenant, or changes its settings.
-func (s *Service) Set(t Tenant) {
+// newTenant returns nil if the tenant does not use the built-in sign-in.
+func (s *Service) newTenant(of *tenancy.Tenant, _ *tenant) *tenant {
+	t := s.Settings(of)
+	if t == nil {
+		return nil
+	}
 	ready := &tenant{
-		Tenant: t, tickets: newTicketCodec(t.Key.Seed()), providers: map[string]*provider{},
+		Tenant: t, label: of.Label(), suspended: of.Suspended, tickets: newTicketCodec(t.Key.Seed()), providers: map[string]*provider{},
 		mailUpstream:   newUpstream("mail", "the email server"),
 		phoneUpstream:  newUpstream("phone", "the SMS and call service"),
 		breachUpstream: newUpstream("breached_passwords", "the breached password service"),
@@ -118,10 +133,8 @@ func (s *Service) Set(t Tenant) {
 		p.Title = cmp.Or(p.Title, name)
 		ready.providers[name] = &provider{Provider: p, upstream: newUpstream(name, p.Title)}
 	}
-	s.initMetrics(t.Name)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.tenants[t.Number] = ready
+	s.initMetrics(ready.label)
+	return ready
 }
 
 // request is the state of one sign-in request.
@@ -140,7 +153,7 @@ func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Me
 	defer cancel()
 	rq := &request{Service: s, RequestInfo: from, ctx: ctx}
 	if ways, ok := req.(*pb.SignInMethodsRequest); ok {
-		return rq.methods(ways), nil
+		return rq.methods(ways)
 	}
 	if err := rq.admit(req); err != nil {
 		return nil, err
@@ -186,6 +199,9 @@ func (rq *request) admit(req proto.Message) error {
 	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil {
 		return errSignInNotEnabled
 	}
+	if rq.suspended {
+		return auth.ErrTenantSuspended
+	}
 	secret := rq.installation.GetSecret()
 	switch {
 	case rq.installation == nil && rq.Caller.Tenant != 0:
@@ -205,29 +221,42 @@ func (rq *request) admit(req proto.Message) error {
 }
 
 // findTenant returns the authenticated caller's tenant, or else the named tenant. If name is empty, it
-// returns the server's only tenant or the one that matches the request's host. It returns nil if there is
-// no unique match.
+// returns the tenant that matches the request's host, or else the only configured tenant with accounts.
+// It returns nil if there is no unique match.
 func (rq *request) findTenant(name string) *tenant {
-	rq.mu.RLock()
-	defer rq.mu.RUnlock()
-	if rq.Caller.Tenant != 0 {
-		return rq.tenants[rq.Caller.Tenant]
+	switch {
+	case rq.Caller.Tenant != 0:
+		return rq.tenants.Of(rq.Tenants.Get(rq.Caller.Tenant))
+	case name != "":
+		return rq.tenants.Of(rq.Tenants.Named(name))
 	}
-	var found []*tenant
-	for _, t := range rq.tenants {
-		if t.Name == name || name == "" && (len(rq.tenants) == 1 || t.host() == rq.Host) {
-			found = append(found, t)
-		}
-	}
-	if len(found) != 1 {
-		return nil
-	}
-	return found[0]
+	atServer := hostOf(rq.Page()) == rq.Host
+	return rq.tenants.Of(cmp.Or(
+		rq.onlyTenant(func(t *tenancy.Tenant) bool {
+			return t.Host != "" && t.Host == rq.Host || t.Host == "" && atServer && !t.Stored
+		}),
+		rq.onlyTenant(func(t *tenancy.Tenant) bool { return !t.Stored })))
 }
 
-func (rq *request) methods(req *pb.SignInMethodsRequest) *pb.SignInMethodsResponse {
+// onlyTenant returns the one matching tenant with accounts, or nil if there are none or several.
+func (s *Service) onlyTenant(matches func(*tenancy.Tenant) bool) (found *tenancy.Tenant) {
+	for _, t := range s.Tenants.All() {
+		if matches(t) && s.Settings(t) != nil {
+			if found != nil {
+				return nil
+			}
+			found = t
+		}
+	}
+	return found
+}
+
+func (rq *request) methods(req *pb.SignInMethodsRequest) (*pb.SignInMethodsResponse, error) {
 	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil {
-		return &pb.SignInMethodsResponse{}
+		return &pb.SignInMethodsResponse{}, nil
+	}
+	if rq.suspended {
+		return nil, auth.ErrTenantSuspended
 	}
 	_, noPasskeys := rq.relyingParty()
 	resp := &pb.SignInMethodsResponse{
@@ -240,19 +269,22 @@ func (rq *request) methods(req *pb.SignInMethodsRequest) *pb.SignInMethodsRespon
 	if rq.Mailbox != nil {
 		resp.Codes = MailboxPath
 	}
-	return resp
+	return resp, nil
 }
 
-func (t *tenant) url() string {
-	if t.URL != "" {
-		return t.URL
+// url returns the tenant's public URL.
+func (rq *request) url() string {
+	if rq.URL != "" {
+		return rq.URL
 	}
-	return t.Page()
+	return rq.Page()
 }
 
 // host returns the tenant's public host name.
-func (t *tenant) host() string {
-	u, err := url.Parse(t.url())
+func (rq *request) host() string { return hostOf(rq.url()) }
+
+func hostOf(link string) string {
+	u, err := url.Parse(link)
 	if err != nil {
 		return ""
 	}
@@ -309,9 +341,11 @@ const manyFailures = 3
 
 // Warning returns an error if any tenant's email or SMS delivery is failing repeatedly.
 func (s *Service) Warning() error {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for _, t := range s.tenants {
+	for _, of := range s.Tenants.All() {
+		t := s.tenants.IfUsed(of)
+		if t == nil {
+			continue
+		}
 		for _, u := range []upstream{t.mailUpstream, t.phoneUpstream} {
 			if u.failures.Load() >= manyFailures {
 				return fmt.Errorf("sign-in codes are not being delivered because %s is failing; see the log for details", u.name)
@@ -339,9 +373,14 @@ func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) 
 	default:
 		return notSentError{silent}
 	}
+	release, err := rq.Pool.Acquire(uint32(rq.Number))
+	if err != nil {
+		return notSentError{silent}
+	}
+	defer release()
 	ctx, cancel := context.WithTimeout(rq.ctx, rq.upstreamTimeout())
 	defer cancel()
-	err := do(ctx)
+	err = do(ctx)
 	if err == nil || entity.Public(err).Code != entity.Internal {
 		u.failures.Store(0)
 		return err

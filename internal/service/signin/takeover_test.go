@@ -345,7 +345,7 @@ func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
 	fx := newFixture(t)
 	eve, again := fx.app().signIn(annMail), fx.app()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
-	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants[1]}
+	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants.Of(fx.Tenants.Get(1))}
 	_, c, _ := rq.address(annMail)
 	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.ClaimLoginNameRequest{Name: c.Name}) // As if the tells were still on their way.
 	must(t, err)

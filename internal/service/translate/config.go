@@ -135,14 +135,3 @@ func (t Tenant) CheckFiles() error {
 	_, err := t.open()
 	return err
 }
-
-// Connections returns how many file descriptors a tenant may need.
-func (t Tenant) Connections() (n int) {
-	if t.Translator.URL != "" {
-		n += maxTranslating
-	}
-	if t.Transcriber.URL != "" {
-		n += maxTranscribing
-	}
-	return n
-}

@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -29,10 +30,13 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
+	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
 	"kith/internal/llm/moderation"
+	"kith/internal/outbound"
 	"kith/internal/service/files"
 )
 
@@ -53,7 +57,10 @@ type Deps struct {
 	Node     invoke.Submitter
 	Files    *files.Service
 	Register func(entity.Tenant) processors.Register
-	Reviewer func(tenant string) *moderation.Reviewer
+	Tenants  *tenancy.Registry
+	Settings func(*tenancy.Tenant) Tenant // returns validated settings
+	Pool     *outbound.Pool
+	Reviewer func(entity.Tenant) *moderation.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
 }
@@ -61,7 +68,7 @@ type Deps struct {
 // Service implements the Translations methods. It is safe for concurrent use.
 type Service struct {
 	Deps
-	tenants map[entity.Tenant]*tenant // read-only after New
+	tenants *tenancy.Slot[tenant]
 	cache   *cache
 	flights sync.Map // translations in progress, from entryID to *flight
 	ctx     context.Context
@@ -70,6 +77,7 @@ type Service struct {
 
 type tenant struct {
 	Tenant
+	err                       error       // if not nil, an API key could not be read and the fields below are unset
 	translator                translator  // nil if not configured
 	transcriber               *llm.Client // nil if not configured
 	translating, transcribing provider
@@ -88,18 +96,38 @@ type provider struct {
 	down    atomic.Bool
 }
 
-// New returns a Service after loading the tenants' API keys. It does not contact the providers.
-func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Service, error) {
-	d := &Service{Deps: deps, tenants: map[entity.Tenant]*tenant{}, cache: newCache()}
-	for number, t := range tenants {
-		opened, err := t.open()
-		if err != nil {
-			return nil, fmt.Errorf("tenants.%s.%w", t.Name, err)
-		}
-		d.tenants[number] = opened
+// New returns a Service. It does not contact the providers.
+func New(deps Deps) *Service {
+	s := &Service{Deps: deps, cache: newCache()}
+	s.tenants = tenancy.NewSlot(s.newTenant)
+	s.ctx, s.stop = context.WithCancel(context.Background())
+	return s
+}
+
+func (s *Service) newTenant(t *tenancy.Tenant, old *tenant) *tenant {
+	settings := s.Settings(t)
+	if old != nil && reflect.DeepEqual(old.Tenant, settings) {
+		return old
 	}
-	d.ctx, d.stop = context.WithCancel(context.Background())
-	return d, nil
+	opened, err := settings.open()
+	if err != nil {
+		return &tenant{Tenant: settings, err: err}
+	}
+	if opened.translator != nil {
+		opened.translator.UsePool(s.Pool, uint32(t.Number))
+	}
+	if opened.transcriber != nil {
+		opened.transcriber.UsePool(s.Pool, uint32(t.Number))
+	}
+	return opened
+}
+
+// LoadKeys reads a tenant's API key files, if it has any.
+func (s *Service) LoadKeys(t *tenancy.Tenant) error {
+	if c := s.Settings(t); c.Translator.KeyFile == "" && c.Transcriber.KeyFile == "" {
+		return nil
+	}
+	return s.tenants.Of(t).err
 }
 
 func (t Tenant) open() (_ *tenant, err error) {
@@ -121,18 +149,8 @@ func (t Tenant) open() (_ *tenant, err error) {
 	return opened, nil
 }
 
-// Stop cancels the requests in progress and closes the provider clients.
-func (s *Service) Stop() {
-	s.stop()
-	for _, t := range s.tenants {
-		if t.translator != nil {
-			t.translator.Close()
-		}
-		if t.transcriber != nil {
-			t.transcriber.Close()
-		}
-	}
-}
+// Stop cancels the requests in progress.
+func (s *Service) Stop() { s.stop() }
 
 // request holds the state of one client request.
 type request struct {
@@ -150,7 +168,13 @@ func (s *Service) Mount(h *httpapi.Server) error { return h.Handle(s, "Translati
 
 // Answer implements httpapi.Handler.
 func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
-	v := &request{Service: s, tenant: s.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
+	v := &request{Service: s, tenant: s.tenants.Of(s.Tenants.Get(from.Caller.Tenant)), caller: from.Caller, allowed: from.Allowed}
+	switch {
+	case v.tenant == nil:
+		return nil, auth.ErrTokenTenantUnknown
+	case v.err != nil:
+		return nil, v.err
+	}
 	if req, ok := req.(*pb.TranslationCapabilitiesRequest); ok {
 		return v.offer(req), nil
 	}
@@ -225,7 +249,9 @@ func (v *request) recheck(was *pb.OriginalResponse) error {
 }
 
 // forbids reports whether the tenant's local moderation rules block text. It makes no network requests.
-func (v *request) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
+func (v *request) forbids(text string) bool {
+	return v.Reviewer(v.caller.Tenant).Forbids(text, v.strict)
+}
 
 // scope returns the cache scope for this message and language. If own is true, the scope is private to the
 // caller.

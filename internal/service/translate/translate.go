@@ -14,6 +14,7 @@ import (
 	"kith/actors/pb"
 	"kith/internal/legal/processors"
 	"kith/internal/llm"
+	"kith/internal/outbound"
 )
 
 const (
@@ -44,7 +45,7 @@ func (i translationInput) maxResultBytes() int { return growth*len(i.Text) + spa
 type translator interface {
 	targets(ctx context.Context) ([]string, error)
 	translate(ctx context.Context, q translationInput) (result, error)
-	Close()
+	UsePool(pool *outbound.Pool, tenant uint32)
 }
 
 func (t Translator) open() (translator, error) {
@@ -119,7 +120,7 @@ func (v *request) review(original *pb.OriginalResponse, text string) error {
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, min(v.translating.timeout, maxReviewTime))
 	defer cancel()
-	verdict, err := v.Reviewer(v.Name).WithPrecondition(still).WholeAnswer(ctx, text, v.strict)
+	verdict, err := v.Reviewer(v.caller.Tenant).WithPrecondition(still).WholeAnswer(ctx, text, v.strict)
 	switch _, ours := errors.AsType[*entity.Error](err); {
 	case verdict.Blocked:
 		return errForbidden

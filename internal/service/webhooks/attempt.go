@@ -193,9 +193,9 @@ func classifyStatus(status int) (outcome, error) {
 // retries, so it suits short-lived secrets such as verification codes.
 func (w *Worker) Post(ctx context.Context, hook outbound.Webhook, id string, body []byte) ([]byte, error) {
 	var answer bytes.Buffer
-	e, err := w.endpoint("", hook)
+	err := hook.Validate()
 	if err == nil {
-		_, _, err = e.post(ctx, id, body, &answer)
+		_, _, err = w.endpoint("", hook).post(ctx, id, body, &answer)
 	}
 	return answer.Bytes(), err
 }

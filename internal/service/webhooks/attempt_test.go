@@ -368,7 +368,7 @@ func TestAttempt_NeverDialsLoopback(t *testing.T) {
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			fx := serving(t, map[string]outbound.Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
-			fx.endpoints["acme"].url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
+			fx.queue(1).endpoint.url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
 			fx.says(1, "hello")
 			if err := fx.perform(1, 1); err == nil {
 				t.Error("the event was delivered")

@@ -26,6 +26,9 @@ const (
 	// maxChecks limits concurrent checks, each of which uses a goroutine and a connection. At 50 ms per
 	// check, it allows 5,000 messages per second.
 	maxChecks = 256
+	// reservedChecks more are available to tenants with fewer than maxReservedPerTenant checks in progress,
+	// so that one tenant's slow endpoint does not block the messages of others.
+	reservedChecks, maxReservedPerTenant = 64, 4
 	// A sender's checks run one at a time, so that one user cannot overload the endpoint. Queued checks
 	// wait up to checkQueueTimeout. When half of maxChecks is in use, each sender is limited to
 	// maxSenderChecksBusy checks.
@@ -57,7 +60,9 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	if theirs == nil {
 		theirs = &senderChecks{turn: make(chan struct{}, 1)}
 	}
-	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
+	tq := w.queue(q.To.Tenant)
+	full := w.checks >= maxChecks+reservedChecks || w.checks >= maxChecks && tq.checking >= maxReservedPerTenant
+	if w.stopped || full || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
 		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		go done() // The goroutine exits when done returns.
 		return
@@ -65,7 +70,7 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.checks++
 	theirs.checks++
 	w.senders[from] = theirs
-	tq := w.queue(q.To.Tenant)
+	tq.checking++
 	w.group.Go(func() { // Exits within checkQueueTimeout plus checkTimeout.
 		var resp *pb.CheckMessageResponse
 		err := w.group.Try(func() (err error) {
@@ -74,6 +79,7 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 		})
 		w.mu.Lock()
 		w.checks--
+		tq.checking--
 		if theirs.checks--; theirs.checks == 0 {
 			delete(w.senders, from)
 		}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/tenancy"
 	"kith/internal/outbound"
 )
 
@@ -63,11 +65,15 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	}
 	fx := &fixture{t: t, metrics: prometheus.NewRegistry(), log: &lockedBuffer{}, shown: map[uint64]*pb.ShowWebhookResponse{}}
 	fx.Worker, err = New(Config{
-		Registry: registry, Webhooks: hooks, Version: "test", Metrics: fx.metrics,
+		Registry: registry, Tenants: new(tenancy.Registry), Webhook: func(t *tenancy.Tenant) outbound.Webhook { return t.Settings.(outbound.Webhook) },
+		Version: "test", Metrics: fx.metrics,
 		Log: slog.New(slog.NewTextHandler(fx.log, nil)),
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, name := range tenantNames {
+		fx.setWebhook(name, hooks[name])
 	}
 	fx.checkTimeout = testTimeout // Only tests of the timeout wait for it.
 	t.Cleanup(func() { fx.Stop(context.Background()) })
@@ -82,12 +88,7 @@ func serving(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	return fx
 }
 
-func (fx *fixture) serve() {
-	fx.t.Helper()
-	if err := fx.Serve(fx); err != nil {
-		fx.t.Fatal(err)
-	}
-}
+func (fx *fixture) serve() { fx.Serve(fx) }
 
 // Submit returns what the webhooks feature would return.
 func (fx *fixture) Submit(call *entity.Call, done func(entity.Result)) {
@@ -101,14 +102,9 @@ func (fx *fixture) Submit(call *entity.Call, done func(entity.Result)) {
 	go done(r)
 }
 
-// Tenant returns the number of a tenant in tenantNames.
-func (fx *fixture) Tenant(name string) (entity.Tenant, bool) {
-	for i, n := range tenantNames {
-		if n == name {
-			return entity.Tenant(i + 1), true
-		}
-	}
-	return 0, false
+// setWebhook changes the webhook of a tenant in tenantNames.
+func (fx *fixture) setWebhook(name string, hook outbound.Webhook) {
+	fx.config.Tenants.Update([]*tenancy.Tenant{{Name: name, Number: entity.Tenant(slices.Index(tenantNames, name) + 1), Settings: hook}}, nil)
 }
 
 // says adds a message to the log.

@@ -19,6 +19,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/tenancy"
 	"kith/internal/outbound"
 	"kith/storage"
 )
@@ -62,14 +63,14 @@ func (r *hostFixture) start() {
 	r.db, err = storage.Open(storage.Config{FS: r.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
 	must(r.t, err)
 	log := slog.New(slog.DiscardHandler)
-	r.worker, err = New(Config{Registry: r.reg, Webhooks: map[string]outbound.Webhook{"acme": local(r.url)}, Log: log, Metrics: prometheus.NewRegistry()})
+	r.worker, err = New(Config{Registry: r.reg, Tenants: new(tenancy.Registry), Webhook: func(*tenancy.Tenant) outbound.Webhook { return local(r.url) }, Log: log, Metrics: prometheus.NewRegistry()})
 	must(r.t, err)
 	r.host, err = host.Start(host.Config{
 		Registry: r.reg, Storage: r.db, Consumers: map[string]host.Consumer{"webhooks": r.worker}, Log: log,
-		Tenants: map[string]*policy.Policy{"acme": &r.policy}, Fatal: func(err error) { panic(err) },
+		Served: r.worker.config.Tenants, Tenants: map[string]*policy.Policy{"acme": &r.policy}, Fatal: func(err error) { panic(err) },
 	})
 	must(r.t, err)
-	must(r.t, r.worker.Serve(r.host))
+	r.worker.Serve(r.host)
 }
 
 func (r *hostFixture) stop() {
@@ -284,7 +285,7 @@ func BenchmarkRequest(b *testing.B) {
 	r.start()
 	defer r.stop()
 	tenant, _ := r.host.Tenant("acme")
-	id, to := r.direct("ann", "bob"), r.worker.endpoints["acme"]
+	id, to := r.direct("ann", "bob"), r.worker.endpoint("acme", local(r.url))
 	event := entity.JournalEntry{Ref: entity.Conversation(tenant, id), Seq: r.say(id, "what people say")}
 	var shown *pb.ShowWebhookResponse
 	var body []byte

@@ -34,6 +34,9 @@ type Attempt struct {
 
 // Status returns the health of a tenant's webhook. ok is false if the tenant has no webhook.
 func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
+	if !w.Wants(t) {
+		return s, false
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	tq := w.queue(t)

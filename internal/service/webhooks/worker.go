@@ -1,19 +1,20 @@
 package webhooks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/tenancy"
 	"kith/internal/outbound"
 	"kith/internal/workgroup"
 )
@@ -44,7 +45,7 @@ const (
 
 	// MaxConnections is the maximum number of open connections of a Worker, including the idle connections
 	// of both transports.
-	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
+	MaxConnections = maxInFlight + maxChecks + reservedChecks + 2*outbound.MaxIdleConnections
 )
 
 // ConsumerName is the Worker's name as a journal consumer.
@@ -53,8 +54,9 @@ const ConsumerName = "webhooks"
 // Config is the configuration of a Worker.
 type Config struct {
 	Registry *entity.Registry
-	Webhooks map[string]outbound.Webhook // by tenant name; validated
-	Version  string                      // the server's version, for the User-Agent header
+	Tenants  *tenancy.Registry
+	Webhook  func(*tenancy.Tenant) outbound.Webhook // returns validated settings
+	Version  string                                 // the server's version, for the User-Agent header
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	SignedAt func() time.Time // the clock for signature timestamps; defaults to time.Now
@@ -78,26 +80,27 @@ type Worker struct {
 
 	group *workgroup.Group // attempts and checks
 
-	wanted atomic.Pointer[map[entity.Tenant]bool] // the tenants that have a webhook; nil before Serve
-
-	mu        sync.Mutex // guards the fields below
-	endpoints map[string]*endpoint
-	node      invoke.Node // nil before Serve
-	stopped   bool
-	deferred  bool // deliveries are paused, but message checks still run
-	queues    map[entity.Tenant]*tenantQueue
-	runnable  []*tenantQueue // queues that may start an attempt, in round-robin order
-	inFlight  int
-	checks    int // the number of checks in progress
-	senders   map[sender]*senderChecks
+	mu       sync.Mutex       // guards the fields below
+	node     invoke.Submitter // nil before Serve
+	stopped  bool
+	queues   *tenancy.Slot[tenantQueue]
+	removed  tenantQueue           // for the events of removed tenants
+	backlog  map[*tenantQueue]bool // queues with waiting tasks
+	runnable []*tenantQueue        // queues that may start an attempt, in round-robin order
+	inFlight int
+	checks   int // the number of checks in progress
+	senders  map[sender]*senderChecks
 }
 
 // tenantQueue holds one tenant's pending deliveries and the health of its endpoint. Worker.mu
 // guards it.
 type tenantQueue struct {
+	number         entity.Tenant
+	label          string    // for metrics
 	endpoint       *endpoint // nil if the tenant has no webhook
 	waiting        []task
 	inFlight       int
+	checking       int       // the number of checks in progress
 	listed         bool      // set while the queue is in Worker.runnable
 	dropping       bool      // whether the warning about dropped events was logged
 	events, checks health    // separate, because an endpoint may reject events but still check messages
@@ -126,7 +129,7 @@ var (
 	errStopping  = errors.New("the server is shutting down")
 )
 
-// New returns a Worker. It makes no attempts before Serve.
+// New returns a Worker. It checks messages immediately, but delivers no events before Serve.
 func New(cfg Config) (*Worker, error) {
 	if cfg.SignedAt == nil {
 		cfg.SignedAt = time.Now
@@ -135,109 +138,55 @@ func New(cfg Config) (*Worker, error) {
 		config: cfg, attemptTimeout: attemptTimeout, checkTimeout: checkTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
 		publicOnly: outbound.NewTransport(false), unrestricted: outbound.NewTransport(true),
-		endpoints: map[string]*endpoint{}, queues: map[entity.Tenant]*tenantQueue{}, senders: map[sender]*senderChecks{},
+		backlog: map[*tenantQueue]bool{}, senders: map[sender]*senderChecks{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("method %s is not registered", showMethod)
 	}
 	w.showAccount, w.showReport = cfg.Registry.ByName(showAccountMethod), cfg.Registry.ByName(showReportMethod) // Registered by the same feature as showMethod.
-	for name, hook := range cfg.Webhooks {
-		if !hook.Set() {
-			continue
-		}
-		e, err := w.endpoint(name, hook)
-		if err != nil {
-			return nil, fmt.Errorf("the webhook of tenant %s: %w", name, err)
-		}
-		w.endpoints[name] = e
-	}
+	w.queues = tenancy.NewSlot(w.updateQueue)
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
 	w.group = workgroup.New(cfg.Log)
 	return w, err
 }
 
-// endpoint validates hook and creates its endpoint.
-func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, error) {
-	if err := hook.Validate(); err != nil {
-		return nil, err
-	}
+// endpoint creates the endpoint of a valid hook.
+func (w *Worker) endpoint(tenant string, hook outbound.Webhook) *endpoint {
 	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, transport: w.publicOnly, now: w.config.SignedAt}
 	if hook.InsecurePrivateAddresses {
 		e.transport = w.unrestricted
 	}
-	return e, nil
+	return e
 }
 
-// Change adds, replaces or removes a tenant's webhook, and resets its circuit breaker. It takes effect
-// with the next attempt. A newly added webhook receives only future events. Call it after Serve.
-func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err error) {
-	var e *endpoint
+// updateQueue creates a tenant's queue, or applies changed settings to it. A changed webhook resets the
+// circuit breaker, and takes effect with the next attempt. w.mu is held.
+func (w *Worker) updateQueue(t *tenancy.Tenant, tq *tenantQueue) *tenantQueue {
+	tq = cmp.Or(tq, &tenantQueue{number: t.Number})
+	hook := w.config.Webhook(t)
+	if tq.endpoint != nil && tq.endpoint.hook == hook {
+		return tq
+	}
+	tq.endpoint, tq.label, tq.events, tq.checks, tq.dropping = nil, "", health{}, health{}, false
 	if hook.Set() {
-		if e, err = w.endpoint(tenant, hook); err != nil {
-			return false, err
-		}
+		tq.endpoint, tq.label = w.endpoint(t.Name, hook), t.Label()
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	old := w.endpoints[tenant]
-	if old == nil && e == nil || old != nil && old.hook == hook {
-		return false, nil
-	}
-	if w.endpoints[tenant] = e; e == nil {
-		delete(w.endpoints, tenant)
-	}
-	return true, w.assign(tenant, e)
+	return tq
 }
 
-// assign sets a tenant's endpoint and resets its health. The caller must hold w.mu.
-func (w *Worker) assign(tenant string, e *endpoint) error {
-	number, ok := w.node.Tenant(tenant)
-	if !ok {
-		return fmt.Errorf("tenant %s has no number", tenant)
-	}
-	tq := w.queue(number)
-	tq.endpoint, tq.events, tq.checks, tq.dropping = e, health{}, health{}, false
-	wanted := map[entity.Tenant]bool{}
-	for t, tq := range w.queues {
-		wanted[t] = tq.endpoint != nil
-	}
-	w.wanted.Store(&wanted)
-	return nil
-}
-
-// Wants reports whether a tenant has a webhook. Before Serve, it returns true for every tenant.
-func (w *Worker) Wants(t entity.Tenant) bool {
-	wanted := w.wanted.Load()
-	return wanted == nil || (*wanted)[t]
+// Wants reports whether a tenant has a webhook. A newly added webhook receives only future events.
+func (w *Worker) Wants(number entity.Tenant) bool {
+	t := w.config.Tenants.Get(number)
+	return t != nil && w.config.Webhook(t).Set()
 }
 
 // Serve starts delivering events, including those already queued. Call it once.
-func (w *Worker) Serve(node invoke.Node) error {
+func (w *Worker) Serve(node invoke.Submitter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.node = node
-	w.wanted.Store(&map[entity.Tenant]bool{})
-	for name, e := range w.endpoints {
-		if err := w.assign(name, e); err != nil {
-			return err
-		}
-	}
 	w.dispatch()
-	return nil
-}
-
-// Defer pauses event delivery until deliver is called. Message checks continue.
-func (w *Worker) Defer() (deliver func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.deferred = true
-	return func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.deferred = false
-		w.dispatch()
-	}
 }
 
 // Handle queues one delivery attempt and returns immediately. It calls done on another goroutine, with nil
@@ -254,6 +203,7 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 		go done(errQueueFull)
 	default:
 		tq.waiting = append(tq.waiting, task{e, done})
+		w.backlog[tq] = true
 		w.metrics.waiting.Inc()
 		w.markRunnable(tq)
 		w.dispatch()
@@ -276,10 +226,11 @@ func (w *Worker) Stop(ctx context.Context) {
 func (w *Worker) Yield() {
 	w.mu.Lock()
 	var left []task
-	for _, tq := range w.queues {
+	for tq := range w.backlog {
 		left = append(left, tq.waiting...)
 		tq.waiting = nil
 	}
+	clear(w.backlog)
 	w.metrics.waiting.Set(0)
 	w.mu.Unlock()
 	for _, t := range left {
@@ -289,10 +240,7 @@ func (w *Worker) Yield() {
 
 // queue returns a tenant's queue, creating it if needed. The caller must hold w.mu.
 func (w *Worker) queue(t entity.Tenant) *tenantQueue {
-	if w.queues[t] == nil {
-		w.queues[t] = &tenantQueue{}
-	}
-	return w.queues[t]
+	return cmp.Or(w.queues.Of(w.config.Tenants.Get(t)), &w.removed)
 }
 
 // markRunnable adds a queue to Worker.runnable if it may start an attempt and is not there yet. w.mu
@@ -313,7 +261,7 @@ func (w *Worker) ready(tq *tenantQueue) bool {
 // dispatch starts attempts round robin across tenants, up to the concurrency limit. The caller must hold
 // w.mu.
 func (w *Worker) dispatch() {
-	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.runnable) > 0 {
+	for w.node != nil && !w.stopped && w.inFlight < w.maxInFlight && len(w.runnable) > 0 {
 		tq := w.runnable[0]
 		w.runnable = w.runnable[1:]
 		if tq.listed = false; !w.ready(tq) {
@@ -321,7 +269,9 @@ func (w *Worker) dispatch() {
 		}
 		t := tq.waiting[0]
 		tq.waiting[0] = task{} // Let the task be garbage collected.
-		tq.waiting = tq.waiting[1:]
+		if tq.waiting = tq.waiting[1:]; len(tq.waiting) == 0 {
+			delete(w.backlog, tq)
+		}
 		tq.inFlight++
 		w.inFlight++
 		w.metrics.waiting.Dec()
@@ -349,10 +299,13 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 }
 
 // availableEndpoint returns a queue's endpoint, or the last error if the circuit breaker blocks attempts
-// for the given entity.
+// for the given entity. The endpoint is nil if the tenant or its webhook has been removed.
 func (w *Worker) availableEndpoint(tq *tenantQueue, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.queue(tq.number) != tq { // This also applies a changed webhook.
+		return nil, nil
+	}
 	if w.now().Before(h.pausedUntil) && (!h.answers || h.failed[of]) {
 		return nil, h.last
 	}
@@ -428,7 +381,7 @@ func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error
 
 // count increments the metric for an outcome.
 func (w *Worker) count(tq *tenantQueue, how outcome) {
-	w.metrics.attempts.WithLabelValues(tq.tenant(), string(how)).Inc()
+	w.metrics.attempts.WithLabelValues(tq.label, string(how)).Inc()
 }
 
 // tenant returns the name of the queue's tenant, or an empty string if the tenant has no

@@ -41,7 +41,7 @@ func newBlockingEndpoint(t testing.TB) (*blockingEndpoint, string) {
 func (fx *fixture) inFlight(t entity.Tenant) int {
 	fx.Worker.mu.Lock()
 	defer fx.Worker.mu.Unlock()
-	return fx.queues[t].inFlight
+	return fx.queue(t).inFlight
 }
 
 // One tenant's endpoint hangs, and thousands of its events wait. Other tenants' events are
@@ -246,9 +246,7 @@ func TestWorker_AppliesChangeImmediately(t *testing.T) {
 		}
 	}
 	other, tried := endpointOf(t, status(500))
-	if changed, err := fx.Change("acme", local(other.URL)); !changed || err != nil {
-		t.Errorf("Change = %v, %v", changed, err)
-	}
+	fx.setWebhook("acme", local(other.URL))
 	for range 2 { // Fewer failures than breakerThreshold.
 		if err := fx.perform(1, 7); err == nil {
 			t.Fatal("an endpoint that fails has accepted the event")
@@ -259,16 +257,7 @@ func TestWorker_AppliesChangeImmediately(t *testing.T) {
 	}
 	hook := local(alive.URL)
 	hook.Secret = secret(secondKey)
-	for _, want := range []bool{true, false} {
-		if changed, err := fx.Change("acme", hook); changed != want || err != nil {
-			t.Errorf("Change = %v, %v, want %v", changed, err, want)
-		}
-	}
-	bad := hook
-	bad.URL = "ftp://hooks.example.com"
-	if _, err := fx.Change("acme", bad); err == nil {
-		t.Error("an invalid webhook was accepted")
-	}
+	fx.setWebhook("acme", hook)
 	if err := fx.perform(1, 7); err != nil {
 		t.Fatal(err)
 	}
@@ -399,9 +388,7 @@ func TestAttempt_SignedWithServerTime(t *testing.T) {
 	server, got := endpointOf(t, status(204))
 	fx := serving(t, nil)
 	fx.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
-	if _, err := fx.Change("acme", local(server.URL)); err != nil {
-		t.Fatal(err)
-	}
+	fx.setWebhook("acme", local(server.URL))
 	fx.says(1, "hello")
 	wait(t, fx.begin(1, 1))
 	if at := wait(t, got).header.Get("webhook-timestamp"); at != "17" {

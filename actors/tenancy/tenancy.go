@@ -1,0 +1,167 @@
+// Package tenancy holds the tenants that a node serves, from the configuration file and from the store.
+//
+// Tenants change while the server runs, so components look them up in the Registry on each use, and must
+// handle a tenant that no longer exists. A component keeps its own per-tenant state in a Slot instead of a
+// map, so that an idle tenant costs it nothing and a removed tenant leaves nothing behind (decision 357).
+package tenancy
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"kith/actors/entity"
+	"kith/actors/policy"
+)
+
+const (
+	// MaxLabels limits the configured tenants that have their own metric label.
+	MaxLabels = 100
+	// OtherLabel is the metric label of stored tenants, and of configured tenants beyond MaxLabels. It is
+	// not a valid tenant name.
+	OtherLabel = "(other)"
+)
+
+// A Tenant is one version of a tenant. It is immutable once it is in a Registry; to change it, pass a
+// modified copy to Registry.Update.
+type Tenant struct {
+	Name      string
+	Number    entity.Tenant // never reused, unlike the name
+	Policy    *policy.Policy
+	Stored    bool   // defined in the store rather than in the configuration file
+	Suspended bool   // clients are rejected, but timers and operator commands still run
+	Host      string // the tenant's own host name in lower case, or "" if it uses the server's
+	Settings  any    // the remaining settings; only package server knows the type
+
+	label         string
+	version       uint64
+	policyChanges uint64
+	slots         *sync.Map // from *Slot[T] to *cell[T]; shared by all versions
+}
+
+// Label returns the value of the "tenant" label in metrics: the name or OtherLabel.
+func (t *Tenant) Label() string { return t.label }
+
+// PolicyChanges returns how often Policy has been replaced since the tenant was added to the Registry.
+func (t *Tenant) PolicyChanges() uint64 { return t.policyChanges }
+
+// A Registry holds an immutable snapshot of all tenants. Lookups take no lock. The zero value is an empty
+// Registry.
+type Registry struct {
+	mu      sync.Mutex // serializes Update; guards labels
+	labels  int        // number of tenants that were given their own label
+	current atomic.Pointer[snapshot]
+}
+
+type snapshot struct {
+	version  uint64
+	byNumber map[entity.Tenant]*Tenant
+	byName   map[string]*Tenant
+	all      []*Tenant // in the order of compare
+}
+
+// compare orders configured tenants before stored tenants, and then by name.
+func compare(a, b *Tenant) int {
+	switch {
+	case a.Stored == b.Stored:
+		return strings.Compare(a.Name, b.Name)
+	case a.Stored:
+		return 1
+	}
+	return -1
+}
+
+var empty = &snapshot{byNumber: map[entity.Tenant]*Tenant{}, byName: map[string]*Tenant{}}
+
+func (r *Registry) load() *snapshot {
+	if s := r.current.Load(); s != nil {
+		return s
+	}
+	return empty
+}
+
+// Get returns the tenant with a number, or nil.
+func (r *Registry) Get(number entity.Tenant) *Tenant { return r.load().byNumber[number] }
+
+// Named returns the tenant with a name, or nil. An empty name selects the only configured tenant, no
+// matter how many stored tenants there are.
+func (r *Registry) Named(name string) *Tenant {
+	if name != "" {
+		return r.load().byName[name]
+	}
+	if configured := r.Configured(); len(configured) == 1 {
+		return configured[0]
+	}
+	return nil
+}
+
+// Policy returns a tenant's policy, or nil if there is no such tenant.
+func (r *Registry) Policy(number entity.Tenant) *policy.Policy {
+	if t := r.Get(number); t != nil {
+		return t.Policy
+	}
+	return nil
+}
+
+// All returns the configured tenants and then the stored tenants, each sorted by name. The caller must not
+// modify the slice.
+func (r *Registry) All() []*Tenant { return r.load().all }
+
+// Configured is like All, without the stored tenants.
+func (r *Registry) Configured() []*Tenant {
+	all := r.All()
+	n, _ := slices.BinarySearchFunc(all, &Tenant{Stored: true}, compare)
+	return all[:n:n]
+}
+
+// Version returns the number of updates so far.
+func (r *Registry) Version() uint64 { return r.load().version }
+
+// Update removes tenants, and then adds or replaces others by number, in one atomic step. It takes
+// ownership of changed. The caller must ensure that the resulting names are unique. Other tenants keep
+// their state; only pointers to them are copied.
+func (r *Registry) Update(changed []*Tenant, removed []entity.Tenant) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	old := r.load()
+	s := &snapshot{version: old.version + 1, byNumber: maps.Clone(old.byNumber), byName: maps.Clone(old.byName), all: slices.Clone(old.all)}
+	for _, number := range removed {
+		s.remove(number)
+	}
+	for _, t := range slices.SortedStableFunc(slices.Values(changed), compare) {
+		r.inherit(t, s.remove(t.Number))
+		at, _ := slices.BinarySearchFunc(s.all, t, compare)
+		t.version, s.byNumber[t.Number], s.byName[t.Name], s.all = s.version, t, t, slices.Insert(s.all, at, t)
+	}
+	r.current.Store(s)
+}
+
+// remove deletes a tenant from an unpublished snapshot. It returns the tenant, or nil if there is none.
+func (s *snapshot) remove(number entity.Tenant) *Tenant {
+	t := s.byNumber[number]
+	if t != nil {
+		at, _ := slices.BinarySearchFunc(s.all, t, compare)
+		s.all = slices.Delete(s.all, at, at+1)
+		delete(s.byNumber, number)
+		delete(s.byName, t.Name)
+	}
+	return t
+}
+
+// inherit gives t the state of its previous version, which is nil for a new tenant. r.mu must be held.
+func (r *Registry) inherit(t, old *Tenant) {
+	if old != nil {
+		t.label, t.slots, t.policyChanges = old.label, old.slots, old.policyChanges
+		if t.Policy != old.Policy {
+			t.policyChanges++
+		}
+		return
+	}
+	t.label, t.slots, t.policyChanges = OtherLabel, new(sync.Map), 0
+	if !t.Stored && r.labels < MaxLabels {
+		t.label = t.Name
+		r.labels++
+	}
+}

@@ -1,0 +1,201 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"kith/actors/cluster"
+	"kith/actors/entity"
+	"kith/gateway/auth"
+	"kith/gateway/certs"
+	"kith/gateway/httpapi"
+	"kith/gateway/ratelimit"
+	"kith/gateway/socket"
+	"kith/internal/config"
+	"kith/internal/datadir"
+	"kith/internal/monitor"
+	"kith/web"
+)
+
+func (n *Node) certificateService() service {
+	return service{
+		Open: func() (err error) {
+			n.certs, err = certs.New(n.Config.TLS, certs.Deps{
+				Dir: filepath.Join(n.Config.DataDir, datadir.Certificates), Addr: n.Config.Listen.WS, Now: n.Host.Now, Log: n.Log, Metrics: n.Metrics,
+			})
+			if err != nil {
+				return fmt.Errorf("load certificates: %w", err)
+			}
+			return nil
+		},
+		Run:    n.renewCertificates,
+		Reload: func(cfg config.Config) { n.certs.Reload(cfg.TLS) },
+	}
+}
+
+// renewCertificates keeps the TLS certificates up to date until the node stops.
+func (n *Node) renewCertificates() {
+	expected := slices.ContainsFunc(n.Config.Listen.Listeners(), func(l socket.Listener) bool { return strings.HasSuffix(l.Addr, ":443") })
+	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
+		n.Log.Warn("port 443 of each domain must be forwarded to listen.ws for Let's Encrypt validation", "listen.ws", n.Config.Listen.WS)
+	}
+	ctx, cancel := n.untilDraining()
+	defer cancel()
+	n.certs.Run(ctx)
+}
+
+// openClients creates the servers that clients connect to.
+func (n *Node) openClients() error {
+	registry, hub := n.registry, n.hub
+	n.Verifier = auth.NewVerifier(func(name string) *auth.Tenant { return tokensOf(n.Tenants.Named(name)) }, n.Host.Now)
+	n.Verifier.Latest, n.Verifier.OnPersonalID = n.Host.MaxNow, n.personalIDs
+	// Cache verified tokens, which clients reuse across HTTP requests and WebSocket connections.
+	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
+	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Files}, monotonicVerifier{tokens, n.Host.Now})
+	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
+	if err != nil {
+		return fmt.Errorf("trusted_proxies: %w", err)
+	}
+	n.Socket, err = socket.New(socket.Config{
+		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
+		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
+		MaxConnections: n.Config.MaxConnections, FileReserve: otherDescriptors(n.Config),
+		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
+		Now: monotonicNow, Log: n.Log, Metrics: n.briefRegisterer(),
+	})
+	if err != nil {
+		return fmt.Errorf("socket listener: %w", err)
+	}
+	limits := n.Config.HTTP
+	limits.Origins, limits.Proxies = n.Config.Origins, proxies
+	var page fs.FS
+	if n.Config.Web {
+		page = web.Files()
+	}
+	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
+		Registry: registry, Submitter: backend{n.Host, n.submitUnlessSuspended, n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Policy: n.Tenants.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page,
+		Tenant: n.Host.Tenant,
+	})
+	for _, s := range n.services {
+		if s.Mount != nil && err == nil {
+			err = s.Mount(n.HTTP)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("HTTP server: %w", err)
+	}
+	return nil
+}
+
+// submitUnlessSuspended runs an HTTP request's call. The token verifier already rejects a suspended
+// tenant's users, but server keys, calendar links and public pages use no token.
+func (n *Node) submitUnlessSuspended(c *entity.Call, done func(entity.Result)) {
+	if t := n.Tenants.Get(c.Caller.Tenant); t != nil && t.Suspended {
+		done(entity.Result{Err: auth.ErrTenantSuspended})
+		return
+	}
+	n.Host.Submit(c, done)
+}
+
+func (n *Node) listenClients() error {
+	n.listening = true
+	n.serve("socket listener", n.Socket.Run)
+	n.serve("HTTP server", func() error { return n.HTTP.Serve(n.Socket.HTTP()) })
+	if err := n.awaitSockets(); err != nil {
+		return err
+	}
+	return n.reserveLocalhost()
+}
+
+// awaitSockets waits until clients can connect. If the node has fallen behind or was removed from its
+// cluster, that error is deferred until startup completes. The process may keep running, and only a full
+// Stop releases all resources.
+func (n *Node) awaitSockets() error {
+	select {
+	case <-n.Socket.Started():
+		return nil
+	case err := <-n.Failed:
+		if cluster.IsOrderlyStop(err) {
+			defer func() { n.Failed <- err }()
+			return n.awaitSockets()
+		}
+		if errors.Is(err, syscall.EACCES) {
+			err = fmt.Errorf("%w; ports below 1024 require root or AmbientCapabilities=CAP_NET_BIND_SERVICE", err)
+		}
+		return err
+	}
+}
+
+// shutdownReserve is the part of shutdown_timeout reserved for finishing accepted calls after clients
+// disconnect. It allows for a few very slow commits.
+const shutdownReserve = 2 * time.Second
+
+func (n *Node) stopClients(ctx context.Context) error {
+	if !n.listening {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(shutdownReserve, n.Config.ShutdownTimeout/2))
+	defer cancel()
+	sockets := make(chan error, 1)
+	go func() { sockets <- n.Socket.Drain(ctx) }()
+	return errors.Join(n.HTTP.Shutdown(ctx), <-sockets)
+}
+
+// openOperator creates the server for health checks, metrics, operator commands and the console.
+func (n *Node) openOperator() error {
+	n.Host.Register(n.briefRegisterer())
+	n.briefRegisterer().MustRegister(n.DB.Collector())
+	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles(), &reportCollector{Node: n})
+	n.Metrics.MustRegister(n.backupMetrics()...)
+	socket, err := n.Config.OperatorSocket()
+	if err != nil {
+		return err
+	}
+	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
+		Checks: n.readinessChecks(), Metrics: n.Metrics, Brief: n.briefMetrics, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
+		DataDir: n.Config.DataDir, Socket: socket, Names: n.Config.Operator.Names, MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
+	})
+	return err
+}
+
+func (n *Node) listenOperator() (err error) {
+	if n.InternalPort, err = net.Listen("tcp", n.Config.Listen.Internal); err != nil {
+		return fmt.Errorf("open listen.internal: %w", err)
+	}
+	if n.OperatorSocket, err = httpapi.ListenOperator(n.Console.Server.Socket); err != nil {
+		return errors.Join(fmt.Errorf("open operator.socket: %w", err), n.InternalPort.Close())
+	}
+	n.serve("internal listener", func() error { return n.internal.Serve(n.InternalPort) })
+	n.serve("operator socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
+	return nil
+}
+
+func (n *Node) runMonitor() {
+	n.Console.Monitor.Mark(monitor.Start, Version, 0)
+	n.Console.Monitor.Run(n.Draining)
+}
+
+func (n *Node) stopOperator(ctx context.Context) error { return n.internal.Shutdown(ctx) }
+
+// serve calls run in a goroutine. If run returns before shutdown, the node fails.
+func (n *Node) serve(what string, run func() error) {
+	go func() {
+		err := run()
+		if n.checkRunning() != nil {
+			return
+		}
+		if err == nil {
+			err = errors.New("stopped unexpectedly")
+		}
+		n.Failed <- fmt.Errorf("%s: %w", what, err)
+	}()
+}

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"context"
+
+	"kith/actors/host"
+	"kith/actors/tenancy"
+	"kith/internal/outbound"
+	"kith/internal/service/webhooks"
+)
+
+func (n *Node) webhookService() service {
+	return service{
+		Open: func() (err error) {
+			n.Webhooks, err = webhooks.New(webhooks.Config{
+				Registry: n.registry, Tenants: n.Tenants, Webhook: func(t *tenancy.Tenant) outbound.Webhook { return settingsOf(t).Webhook },
+				Version: Version, Log: n.Log, Metrics: n.Metrics, SignedAt: n.estimatedTime,
+			})
+			return err
+		},
+		Consumers: func() map[string]host.Consumer { return map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks} },
+		Start:     func() error { n.Webhooks.Serve(localSubmitter{n.Host}); return nil },
+		StepDown:  func() { n.Webhooks.Yield() },
+		Stop:      func(ctx context.Context) error { n.Webhooks.Stop(ctx); return nil },
+	}
+}
