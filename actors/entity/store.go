@@ -78,7 +78,11 @@ func TenantRow(name string, t Tenant, lives uint64) Write {
 // ReadConfiguredTenants returns the numbers of all tenants that were ever configured, by name.
 func ReadConfiguredTenants(rows Reader) (map[string]Tenant, error) {
 	known := map[string]Tenant{}
-	return known, readTenants(rows, func(name string, row *pb.TenantNumber) { known[name] = Tenant(row.Number) })
+	return known, readTenants(rows, func(name string, row *pb.TenantNumber) {
+		if t := Tenant(row.Number); !t.IsStored() { // A stored tenant's row only records its last sweep.
+			known[name] = t
+		}
+	})
 }
 
 // ReadSwept returns the RetentionHash of each tenant's last full sweep.

@@ -104,8 +104,11 @@ func (r *Replica) BeforeApply(b *CommitResults) {
 
 // AfterApply must be called once a commit's rows are readable, before the next commit is applied.
 func (r *Replica) AfterApply(revision uint64) {
-	if r.OnTenantsChanged != nil && revision != 0 && r.lastWrites.last(entity.TenantRegistry) == revision {
-		r.OnTenantsChanged()
+	if r.LoadStoredTenants == nil || revision == 0 || r.lastWrites.last(entity.TenantRegistry) != revision {
+		return
+	}
+	if err := r.LoadStoredTenants(false); err != nil {
+		r.Fatal(err)
 	}
 }
 

@@ -106,9 +106,10 @@ type Config struct {
 	// Rooms provides room presence. If nil, all rooms are empty.
 	Rooms entity.RoomPresence
 
-	// OnTenantsChanged, if set, is called when this node has applied a commit that may have changed
-	// entity.TenantRegistry. The commit's replies and all later commits wait for it.
-	OnTenantsChanged func()
+	// LoadStoredTenants, if set, must bring Served up to date with entity.TenantRegistry. It is called at
+	// startup, and when this node has applied a commit that may have changed the registry. That commit's
+	// replies and all later commits wait for it. An error is fatal.
+	LoadStoredTenants func(starting bool) error
 	// Tenants are the policies of the configured tenants, by name.
 	Tenants map[string]*policy.Policy
 	// Served holds all tenants, and can be updated at any time. NewReplica adds the configured tenants once

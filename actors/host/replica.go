@@ -63,7 +63,10 @@ func NewReplica(cfg Config) (*Replica, error) {
 	r.lastWrites.before = revision
 	r.published.Store(revision)
 	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "synchronized with time servers")
-	if err := r.numberTenants(view, revision); err != nil {
+	if err = r.numberTenants(view, revision); err == nil && r.LoadStoredTenants != nil {
+		err = r.LoadStoredTenants(true)
+	}
+	if err != nil {
 		return nil, err
 	}
 	journaled, err := entity.LastJournal(view)

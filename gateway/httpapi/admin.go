@@ -38,6 +38,8 @@ type Admin interface {
 	Record(operator, tenant, user, what string) error
 	// Keys optionally creates or revokes a server key, then lists the tenant's keys.
 	Keys(KeysRequest) (Keys, error)
+	// Token issues a user token for a stored tenant.
+	Token(TokenRequest) (Token, error)
 	// Search returns the status of the search index. If rebuild is true, it first discards the index.
 	Search(rebuild bool) (SearchIndex, error)
 	// Clock returns the server's time and the system time.
@@ -295,6 +297,7 @@ func (i *InternalServer) actions() map[string]action {
 			return ReplayResult{n}, err
 		}},
 		adminPath + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
+		adminPath + "token":          {verb: fasthttp.MethodPost, by: JSONHandler(func(_ string, req TokenRequest) (Token, error) { return a.Token(req) })},
 		adminPath + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
 		adminPath + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
 		adminPath + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},

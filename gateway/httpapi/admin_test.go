@@ -153,4 +153,6 @@ func TestAdmin_Actions(t *testing.T) {
 	}
 }
 
+func (*fakeAdmin) Token(TokenRequest) (Token, error) { return Token{}, nil }
+
 func (*fakeAdmin) Keys(KeysRequest) (Keys, error) { return Keys{}, nil }

@@ -33,7 +33,7 @@ const (
 	internalReadTimeout  = 5 * time.Second
 	internalIdleTimeout  = 2 * time.Minute
 	internalWriteTimeout = 30 * time.Second
-	internalBodyBytes    = 8 << 10
+	internalBodyBytes    = 128 << 10 // fits a stored tenant's settings
 )
 
 // A Check is a readiness check. It must not block, because load balancers time out after about a second.

@@ -21,6 +21,14 @@ func OperatorClient(dataDir string) *http.Client {
 	return &http.Client{Transport: operatorTransport{dataDir}}
 }
 
+// SocketClient returns a client that sends every request to the operator socket at path.
+func SocketClient(path string) *http.Client {
+	return &http.Client{Transport: &http.Transport{
+		DisableKeepAlives: true,
+		DialContext:       func(context.Context, string, string) (net.Conn, error) { return dialOperator(path) },
+	}}
+}
+
 type operatorTransport struct{ dataDir string }
 
 // byAddress is the transport for socket discovery. Keep-alives are disabled because a command sends only

@@ -32,15 +32,36 @@ type AdminFlags struct {
 
 // call sends a request with a JSON body to the internal listener, and decodes the response
 // into answer.
-func (f *AdminFlags) call(ctx context.Context, verb, path string, body, answer any) (err error) {
+func (f *AdminFlags) call(ctx context.Context, verb, path string, body, answer any) error {
 	resp, err := f.send(ctx, verb, path, body)
 	if err != nil {
 		return err
 	}
+	return readAnswer(resp, answer)
+}
+
+// callSocket is like call for a POST request to the operator socket at a known path.
+func callSocket(socket, path string, body, answer any) error {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return fmt.Errorf("encode the request: %w", err)
+	}
+	resp, err := httpapi.SocketClient(socket).Post("http://localhost"+path, "application/json", bytes.NewReader(text))
+	if err != nil {
+		return fmt.Errorf("connect to the operator socket: %w", client.Cause(err))
+	}
+	return readAnswer(resp, answer)
+}
+
+// readAnswer decodes a JSON response into answer, and closes it.
+func readAnswer(resp *http.Response, answer any) (err error) {
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, httpapi.MaxAdminBytes))
 	if err != nil {
 		return fmt.Errorf("read the server's response: %w", err)
+	}
+	if resp.StatusCode != http.StatusOK {
+		return wrapServerError(client.Problem(resp, text))
 	}
 	if err := json.Unmarshal(text, answer); err != nil {
 		return fmt.Errorf("read the server's response: %w", err)

@@ -23,6 +23,7 @@ type commandLine struct {
 	Feed  FeedCmd  `cmd:"" help:"Replay an IRC log into a group and verify the resulting history."`
 	Load  LoadCmd  `cmd:"" help:"Run load tests and verify message delivery."`
 
+	Tenant      TenantCmd      `cmd:"" help:"Create, change, suspend and delete tenants without a restart."`
 	Console     ConsoleCmd     `cmd:"" help:"Print a sign-in link for the web console."`
 	Top         TopCmd         `cmd:"" help:"Show live server statistics."`
 	Examples    ExamplesCmd    `cmd:"" help:"Print ready-to-run API examples for curl and JavaScript."`

@@ -25,7 +25,7 @@ type ClientFlags struct {
 	Addr   string `placeholder:"ADDRESS" help:"Server URL: http://host:port, ws://host:port or tcp://host:port. Default: the configured local address."`
 	As     string `placeholder:"USER" help:"Act as this user. Works only on the server's machine. Default: use the token in $$KITH_TOKEN."`
 	Device string `default:"cli" help:"Device ID to use with --as."`
-	Tenant string `placeholder:"NAME" help:"Tenant to use with --as. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"Tenant to use with --as. Default: the only configured tenant."`
 
 	// Token overrides KITH_TOKEN. It is not a flag because command lines are visible to every user on the
 	// machine.

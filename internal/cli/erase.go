@@ -20,7 +20,7 @@ type EraseCmd struct {
 	AdminFlags
 
 	User   string `arg:"" help:"User ID."`
-	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Default: the only configured tenant."`
 	Yes    bool   `help:"Skip the confirmation prompt."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
@@ -49,7 +49,7 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	tenant, err := cfg.TenantNamed(c.Tenant)
+	tenant, err := tenantOrDefault(cfg, c.Tenant)
 	if err != nil {
 		return err
 	}

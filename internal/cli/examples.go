@@ -20,7 +20,7 @@ type ExamplesCmd struct {
 	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 
 	Addr   string `placeholder:"HOST:PORT" help:"Server address. Default: the configured local address."`
-	Tenant string `placeholder:"NAME" help:"Tenant for the example users. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"Tenant for the example users. Default: the only configured tenant."`
 }
 
 // Help returns the detailed help for `kith examples`.
@@ -76,7 +76,7 @@ func exampleURLs(f *ClientFlags) (http, ws string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	tenant, err := cfg.TenantNamed(f.Tenant)
+	tenant, err := tenantOrDefault(cfg, f.Tenant)
 	if err != nil {
 		return "", "", err
 	}

@@ -20,7 +20,7 @@ type ExportCmd struct {
 
 	User     string `arg:"" help:"User ID."`
 	Path     string `arg:"" optional:"" name:"file" help:"File to create. Default: USER.zip."`
-	Tenant   string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Tenant   string `placeholder:"NAME" help:"The user's tenant. Default: the only configured tenant."`
 	Language string `default:"en" enum:"en,ru,zh" help:"Language of the exported HTML pages: en, ru or zh."`
 	Silent   bool   `help:"Do not notify the user. Use only when the law prohibits notification."`
 }
@@ -53,7 +53,7 @@ func (c *ExportCmd) Execute(out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	tenant, err := cfg.TenantNamed(c.Tenant)
+	tenant, err := tenantOrDefault(cfg, c.Tenant)
 	if err != nil {
 		return err
 	}

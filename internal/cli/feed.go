@@ -25,7 +25,7 @@ type FeedCmd struct {
 
 	Log    string `arg:"" type:"existingfile" help:"Log of an IRC channel, with lines such as \"[11:22] <nick> text\" and \"=== nick [host] has joined #channel\"."`
 	URL    string `name:"url" placeholder:"URL" help:"WebSocket URL of the server. Default: from the configuration."`
-	Tenant string `placeholder:"NAME" help:"Tenant for the simulated users. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"Tenant for the simulated users. Default: the only configured tenant."`
 	Limit  int    `placeholder:"N" help:"Stop after N messages."`
 }
 
@@ -112,11 +112,7 @@ func (r *logReplay) create() (err error) {
 
 func (r *logReplay) dial(user string) (*client.Client, error) {
 	token := TokenCmd{Tenant: r.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
-	claims, err := token.claims(r.cfg, time.Now())
-	if err != nil {
-		return nil, err
-	}
-	signed, err := signToken(r.cfg, claims)
+	signed, err := token.issue(r.cfg, time.Now())
 	if err != nil {
 		return nil, err
 	}

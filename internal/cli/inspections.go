@@ -21,7 +21,7 @@ type InspectionsCmd struct {
 func (InspectionsCmd) Help() string {
 	return "Examples:\n\n  kith inspections\n  kith inspections --json | jq '.inspections[].reason'\n\n" +
 		"The audit log records who accessed user data, when and why. It covers kith tail --all --content (recorded " +
-		"before any message is shown), kith export, kith erase, kith mark, and viewing or changing users in the " +
+		"before any message is shown), kith export, kith erase, kith mark, kith tenant, and viewing or changing users in the " +
 		"console. Entries are never deleted."
 }
 

@@ -48,7 +48,7 @@ user's security log.`
 type KeyFlags struct {
 	AdminFlags
 
-	Tenant string `placeholder:"NAME" help:"The key's tenant. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"The key's tenant. Default: the only configured tenant."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 

@@ -73,7 +73,7 @@ type loadFlags struct {
 	File     string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the running server. Its keys must be on this machine so that the test can issue tokens."`
 	DataDir  string   `name:"data-dir" placeholder:"DIR" help:"Data directory of the running server (data_dir; default: data)."`
 	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
-	Tenant   string   `placeholder:"NAME" help:"Tenant for the simulated users. Required if there are multiple tenants."`
+	Tenant   string   `placeholder:"NAME" help:"Tenant for the simulated users. Default: the only configured tenant."`
 	Profile  string   `placeholder:"FILE" help:"Save a CPU profile of the server (a memory profile for the idle test)."`
 
 	Raw bool `help:"Use protobuf over raw TCP instead of WebSocket. --addr is then the TCP address. History is still verified through the configured WebSocket address."`
@@ -580,11 +580,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	}
 	s.Token = func(user string) (string, error) {
 		token := TokenCmd{Tenant: c.Tenant, User: user, Device: "load", TTL: "1h"}
-		claims, err := token.claims(cfg, time.Now())
-		if err != nil {
-			return "", err
-		}
-		return signToken(cfg, claims)
+		return token.issue(cfg, time.Now())
 	}
 	return s, nil
 }

@@ -17,7 +17,7 @@ type MarkCmd struct {
 	User   string `arg:"" help:"User ID."`
 	Mark   string `arg:"" enum:"verified,staff,scam,fake,none" help:"Mark to set: verified, staff, scam or fake. Use none to remove the mark."`
 	Reason string `required:"" help:"Reason for the mark. It appears in the user's data export, but other users cannot see it."`
-	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Default: the only configured tenant."`
 	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
 }
 

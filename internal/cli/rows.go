@@ -153,13 +153,16 @@ func (c *RowsCmd) tenant(rows entity.Reader) (entity.Tenant, error) {
 	if err != nil {
 		return 0, err
 	}
-	names := slices.Sorted(maps.Keys(known))
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(known)), func(name string) bool { return known[name].IsStored() })
 	name := c.Tenant
 	if name == "" && len(names) == 1 {
 		name = names[0]
 	}
 	if number, ok := known[name]; ok {
 		return number, nil
+	}
+	if stored := len(known) - len(names); stored > 0 {
+		names = append(names, fmt.Sprintf("and %d from kith tenant create", stored))
 	}
 	return 0, usage("specify a tenant with --tenant; the store has " + strings.Join(names, ", "))
 }

@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/gateway/auth"
+	"kith/gateway/httpapi"
 	"kith/internal/config"
 )
 
@@ -25,7 +26,7 @@ type TokenCmd struct {
 
 	User   string `arg:"" help:"User ID (the token's subject). The user is created on first connection."`
 	Device string `default:"cli" help:"Device ID. Use a different ID for each app installation."`
-	Tenant string `placeholder:"NAME" help:"The user's tenant. Required if there are multiple tenants."`
+	Tenant string `placeholder:"NAME" help:"The user's tenant. Default: the only configured tenant."`
 	TTL    string `name:"ttl" default:"24h" help:"Lifetime of the token, for example 30m, 24h or 7d."`
 	Link   bool   `xor:"form" help:"Print a link that signs the user in to the web client, instead of the token."`
 	JSON   bool   `name:"json" xor:"form" help:"Print the token and its claims as JSON."`
@@ -35,7 +36,8 @@ type TokenCmd struct {
 func (TokenCmd) Help() string {
 	return "Examples:\n\n  curl -H \"Authorization: Bearer $(kith token ann)\" …\n  kith token ann --link\n\n" +
 		"Prints only the token, so you can use it in scripts. The token is signed with <data-dir>/keys/<tenant>.key, " +
-		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead."
+		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead. " +
+		"For a tenant from kith tenant create, the running server signs the token."
 }
 
 // Run implements `kith token`.
@@ -47,11 +49,7 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	if err != nil {
 		return err
 	}
-	claims, err := c.claims(cfg, now)
-	if err != nil {
-		return err
-	}
-	token, err := signToken(cfg, claims)
+	signed, err := c.sign(cfg, now)
 	if err != nil {
 		return err
 	}
@@ -59,31 +57,46 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 		return errors.New("the web client is turned off in the configuration (web = false)")
 	}
 	if c.Link {
-		token = cfg.PublicURLOf(claims.Tenant) + tokenMark + token
+		signed.Token = cfg.PublicURLOf(signed.Tenant) + tokenMark + signed.Token
 	}
 	if !c.JSON {
-		_, err = fmt.Fprintln(out, token)
+		_, err = fmt.Fprintln(out, signed.Token)
 		return err
 	}
 	pretty := json.NewEncoder(out)
 	pretty.SetIndent("", "  ")
-	return pretty.Encode(struct {
-		Token string `json:"token"`
-		auth.Claims
-	}{token, claims})
+	return pretty.Encode(signed)
 }
 
 // issue returns a signed token.
 func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
-	claims, err := c.claims(cfg, now)
-	if err != nil {
-		return "", err
+	signed, err := c.sign(cfg, now)
+	return signed.Token, err
+}
+
+// sign returns a token and its claims. Only the running server can sign for a stored tenant.
+func (c *TokenCmd) sign(cfg config.Config, now time.Time) (signed httpapi.Token, err error) {
+	ttl, ok := config.ParseDuration(c.TTL)
+	if !ok || ttl < time.Second {
+		return signed, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
-	return signToken(cfg, claims)
+	if _, unknown := cfg.TenantNamed(c.Tenant); unknown != nil && c.Tenant != "" {
+		socket, err := cfg.OperatorSocket()
+		if err != nil || httpapi.CheckSocket(socket) != nil {
+			return signed, fmt.Errorf("%w; for a stored tenant, a server must be running with data directory %s", unknown, cfg.DataDir)
+		}
+		req := httpapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
+		err = callSocket(socket, "/admin/token", req, &signed)
+		return signed, err
+	}
+	if signed.Claims, err = c.claims(cfg, now, ttl); err == nil {
+		signed.Token, err = signToken(cfg, signed.Claims)
+	}
+	return signed, err
 }
 
 // claims validates the flags and builds the token's claims.
-func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error) {
+func (c *TokenCmd) claims(cfg config.Config, now time.Time, ttl time.Duration) (auth.Claims, error) {
 	name, err := cfg.TenantNamed(c.Tenant)
 	if err != nil {
 		return auth.Claims{}, err
@@ -91,10 +104,6 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time) (auth.Claims, error)
 	tenant := cfg.Tenants[name]
 	if tenant.Keys.Set() {
 		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s; sign its tokens with your own key instead", name)
-	}
-	ttl, ok := config.ParseDuration(c.TTL)
-	if !ok || ttl < time.Second {
-		return auth.Claims{}, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
 	if most := entity.TokenMaxTTL.Of(&tenant.Policy); ttl > most {
 		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_ttl in its policy)", ttl, name, most)

@@ -77,10 +77,12 @@ func (c Config) OwnKey(tenant string) (ed25519.PrivateKey, error) {
 	return key, err
 }
 
+// MasterKeyName lets the master key be managed like a tenant's own key. No tenant can have this name.
+const MasterKeyName = "_master"
+
 // MasterKey returns the secret from which the keys of stored tenants are derived, creating it on first use.
-// It is managed like a tenant's key, under a name that no tenant can have.
 func (c Config) MasterKey() ([]byte, error) {
-	key, err := c.OwnKey("_master")
+	key, err := c.OwnKey(MasterKeyName)
 	if err != nil {
 		return nil, err
 	}

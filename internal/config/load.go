@@ -130,13 +130,18 @@ func (l layer) check() []error {
 func (l layer) errors(problems []problem) []error {
 	var errs []error
 	for _, p := range problems {
-		text := fmt.Sprintf("%s: %s %s", l.name, l.spell(p.key), p.text)
-		if p.nearest != "" {
-			text += fmt.Sprintf("; did you mean %s?", l.spell(p.nearest))
-		}
-		errs = append(errs, errors.New(text))
+		errs = append(errs, fmt.Errorf("%s: %s", l.name, p.describe(l.spell)))
 	}
 	return errs
+}
+
+// describe returns the problem's message. spell returns the name of a setting.
+func (p problem) describe(spell func(key string) string) string {
+	text := spell(p.key) + " " + p.text
+	if p.nearest != "" {
+		text += "; did you mean " + spell(p.nearest) + "?"
+	}
+	return text
 }
 
 func dotted(key string) string { return key }
@@ -159,7 +164,7 @@ func fileLayer(path string, environ []string) (layer, error) {
 	if path == "" {
 		return l, nil
 	}
-	text, err := readBounded(path)
+	text, err := ReadBounded(path)
 	if err != nil {
 		return l, fmt.Errorf("read the configuration: %w", err)
 	}
@@ -182,8 +187,8 @@ func parse(path string, text []byte) (map[string]any, error) {
 	return values, nil
 }
 
-// readBounded reads a file of at most maxFileBytes.
-func readBounded(path string) (text []byte, err error) {
+// ReadBounded reads a file or pipe of at most 1 MiB.
+func ReadBounded(path string) (text []byte, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

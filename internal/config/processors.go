@@ -42,10 +42,10 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	add("backups", processors.Backups, c.Backup.S3.URL)
 	add("scanner", processors.Scanner, t.Scanner.URL)
 	named("push_web", processors.WebPush, "", processors.Label{Name: processors.Browsers})
-	if t.Push.FCM.KeyFile != "" {
+	if t.Push.Offer().FCM {
 		named("push_fcm", processors.Push, "", processors.Label{Name: "Google (Firebase Cloud Messaging)", Privacy: "https://firebase.google.com/support/privacy"})
 	}
-	if t.Push.APNs.KeyFile != "" {
+	if t.Push.Offer().APNs {
 		named("push_apns", processors.Push, "", processors.Label{Name: "Apple (Push Notification service)", Privacy: "https://www.apple.com/legal/privacy/"})
 	}
 	add("push_webhook", processors.PushWebhook, t.Push.Webhook.URL)

@@ -91,11 +91,16 @@ func hashOfSettings(cfg config.Config) string {
 // regardless of start order.
 func (n *Node) deriveKeys() (err error) {
 	for name := range n.Config.Tenants {
-		if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
-			err = errors.Join(err, auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed))
-		}
+		err = errors.Join(err, n.deriveOwnKey(name))
 	}
 	return err
+}
+
+func (n *Node) deriveOwnKey(name string) error {
+	if seed := n.Host.SharedKey("key of tenant " + name); seed != nil && !n.Config.HasHadOwnKey(name) {
+		return auth.MakeOwnKeyFrom(auth.OwnKeyPath(n.Config.DataDir, name), seed)
+	}
+	return nil
 }
 
 // shareLinkKey installs the cluster-wide key for file links, so that a link works on every node.

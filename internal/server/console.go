@@ -25,12 +25,14 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 	n.shown.Store(new(n.Config))
 	n.Console = &console.Console{
 		Server: console.Server{
-			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
+			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Profiles: policy.ProfileNames(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Files: n.Files, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
 	}
-	return httpapi.Console{Files: web.Console(), Handlers: n.Console.Handlers(), Now: monotonicNow}
+	handlers := n.Console.Handlers()
+	maps.Copy(handlers, Operator{n}.tenantHandlers())
+	return httpapi.Console{Files: web.Console(), Handlers: handlers, Now: monotonicNow}
 }
 
 // Notices returns the current health, backup, configuration and cluster problems.

@@ -21,9 +21,15 @@ var (
 	errFilesCheckInProgress = entity.DefineError(entity.Conflict, "files_check_in_progress",
 		"another file check is in progress; try again when it finishes")
 	errTenantNotConfigured = entity.DefineError(entity.NotFound, "tenant_not_configured",
-		"the tenant {tenant} does not exist; check the server's configuration")
+		"the tenant {tenant} does not exist; see kith tenant list")
 	errInvalidOperatorArgument = entity.DefineError(entity.Invalid, "invalid_operator_argument",
 		"invalid argument: {detail}")
+	errTenantIsConfigured = entity.DefineError(entity.Conflict, "tenant_is_configured",
+		"the tenant {tenant} already exists in the configuration file, and can only be changed there")
+	errTenantWasConfigured = entity.DefineError(entity.Conflict, "tenant_was_configured",
+		"the name {tenant} belongs to a tenant from an earlier configuration or another node's configuration; choose another name")
+	errTenantHasNoSecret = entity.DefineError(entity.Unknown, "tenant_has_no_secret",
+		"the tenant was created, but its client secret was not ({cause}); run kith tenant secret {tenant}")
 	errUnknownMark = entity.DefineError(entity.Invalid, "unknown_mark",
 		"unknown mark \"{mark}\"; choose verified, staff, scam, fake or none")
 	errUnknownKeyScope = entity.DefineError(entity.Invalid, "unknown_key_scope",

@@ -37,6 +37,7 @@ func (n *Node) readinessChecks() []httpapi.Check {
 		{Name: FilesCheck, Warns: true, Ready: n.Files.Warning},
 		{Name: "objects", Warns: true, Ready: n.Files.LossWarning},
 		{Name: "uploads", Warns: true, Ready: n.Files.DiskSpaceWarning},
+		{Name: "stored_tenants", Warns: true, Ready: n.checkStoredTenants},
 		{Name: "codes", Warns: true, Ready: n.SignIn.Warning},
 	}, n.rehearsalChecks()...)
 }

@@ -79,6 +79,7 @@ type Node struct {
 
 	// Tenants.
 	Tenants       *tenancy.Registry
+	registryState registryState
 	tenantsMu     sync.Mutex // serializes UpdateStoredTenants; guards policies
 	policies      config.PolicyLoader
 	outbound      *outbound.Pool
@@ -206,7 +207,7 @@ func (n *Node) openHost(clockRight bool) error {
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
 		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
-		Fatal: n.fatal,
+		Fatal: n.fatal, LoadStoredTenants: n.loadStoredTenants,
 	})
 }
 

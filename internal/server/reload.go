@@ -74,6 +74,9 @@ func (n *Node) handleReloads() {
 func (n *Node) Reload() {
 	n.ReloadFailed.Store(false)
 	cfg, err := n.Reread()
+	if err == nil {
+		err = n.checkTenantConflicts(cfg)
+	}
 	if err != nil {
 		// Still reread the files from the last valid configuration, so that key revocation works even when
 		// the new configuration is broken.

@@ -23,7 +23,7 @@ type tenantSettings struct {
 	*config.Tenant
 	tokens *auth.Tenant
 	key    ed25519.PrivateKey // nil if only the tenant's own issuer signs tokens
-	signIn *signin.Tenant     // nil unless Kith manages the accounts
+	signIn *signin.Tenant     // nil for a configured tenant that manages its own accounts
 }
 
 func settingsOf(t *tenancy.Tenant) *tenantSettings { return t.Settings.(*tenantSettings) }
@@ -126,7 +126,7 @@ func tokensOf(t *tenancy.Tenant) *auth.Tenant {
 
 // setKeys sets the token keys of an unpublished tenant. On error, it changes nothing.
 func (n *Node) setKeys(t *tenancy.Tenant, audience string, keys []auth.Key, own ed25519.PrivateKey) error {
-	if n.configOf(t).HasAccounts(t.Name) {
+	if t.Stored || n.configOf(t).HasAccounts(t.Name) {
 		keys = append(keys, auth.AccessKey(own))
 	}
 	tokens, err := auth.NewTenant(auth.Tenant{Name: t.Name, Number: t.Number, Audience: audience, Keys: keys, Policy: t.Policy, Suspended: t.Suspended},
@@ -143,8 +143,8 @@ func (n *Node) setSignIn(t *tenancy.Tenant, geoIP signin.GeoIP) {
 	if u, err := url.Parse(s.SignIn.URL); err == nil {
 		t.Host = strings.ToLower(u.Hostname())
 	}
-	if n.configOf(t).HasAccounts(t.Name) {
-		s.signIn = &signin.Tenant{Config: s.SignIn, Name: t.Name, Number: t.Number, Policy: t.Policy, Audience: s.tokens.Audience, Key: s.key, GeoIP: geoIP}
+	if accounts := n.configOf(t).HasAccounts(t.Name); accounts || t.Stored {
+		s.signIn = &signin.Tenant{Config: s.SignIn, Name: t.Name, Number: t.Number, Policy: t.Policy, Audience: s.tokens.Audience, Key: s.key, GeoIP: geoIP, TokensOnly: !accounts}
 	}
 }
 

@@ -124,7 +124,7 @@ func TestConsole_RestrictsCallersAndEndpoints(t *testing.T) {
 			refused("/admin/"+name, "{}", f...)
 		}
 	}
-	for _, name := range []string{"console", "export", "erase", "keys", "tail", "mark", "clock/accept"} {
+	for _, name := range []string{"console", "export", "erase", "keys", "token", "tail", "mark", "clock/accept"} {
 		refused("/admin/"+name, "{}")
 	}
 	refused("/debug/pprof/heap", "")

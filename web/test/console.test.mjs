@@ -122,6 +122,7 @@ inConsole('each page of the console has no barriers, and its curl works', async 
     deadletters: 'No dead letters',
     webhooks: 'Recent attempts',
     mailbox: 'No codes requested',
+    tenants: 'Configuration file',
     storage: 'While the account exists',
     backups: 'No backups yet',
     cluster: 'This is a single server',
@@ -169,3 +170,57 @@ inConsole(
     await page.sees(/You are (not signed in|signed out)/);
   },
 );
+
+inConsole('in the console an operator creates, changes, suspends and deletes a tenant', async ({ page, server }) => {
+  const dialog = page.getByRole('dialog');
+  const createUser = (key) => server.call(key, 'Users.Create', { user_id: 'dan' });
+  const takeSecret = async () => {
+    const secret = await dialog.getByLabel('Client secret').inputValue();
+    await page.presses('Done');
+    return secret;
+  };
+  await page.follows('Tenants');
+  await page.presses('New tenant');
+  await dialog.getByLabel('Name').fill('demo');
+  await page.presses('Create', dialog);
+  await page.sees('already exists in the configuration file');
+  await dialog.getByLabel('Name').fill('acme');
+  await page.presses('Create', dialog);
+  const first = await takeSecret();
+  await createUser(first);
+  await page.getByRole('searchbox').pressSequentially('ac');
+  await until(['acme'], () => page.getByRole('rowheader').allTextContents());
+  await page.follows('acme');
+
+  await page.presses('Edit settings');
+  await dialog.getByLabel('New setting').fill('policy.edit_window');
+  await dialog.getByLabel('Value').fill('soon');
+  await page.presses('Save', dialog);
+  await page.sees('it must be a duration');
+  await page.evaluate(await readFile(axe, 'utf8'));
+  await until([], () => page.evaluate(accessibilityViolations));
+  await dialog.getByLabel('Value').fill('90m');
+  await page.presses('Save', dialog);
+  await page.getByRole('cell', { name: '90m' }).waitFor();
+
+  await page.presses('New client secret');
+  await page.presses('Replace secret');
+  const second = await takeSecret();
+  await assert.rejects(createUser(first));
+  await page.presses('Suspend');
+  await page.presses('Suspend', dialog);
+  await page.sees('Will be deleted');
+  await assert.rejects(createUser(second), /suspended/);
+  await page.presses('Resume');
+  await page.sees('Resumed.');
+  await page.follows('View users');
+  await page.getByRole('link', { name: 'dan' }).waitFor();
+
+  await page.getByRole('combobox', { name: 'Tenant' }).selectOption('All tenants…');
+  await page.follows('acme');
+  await page.presses('Delete');
+  await dialog.getByRole('textbox').fill('acme');
+  await page.presses('Delete', dialog);
+  await page.sees('1 in total');
+  await assert.rejects(createUser(second));
+});

@@ -23,12 +23,13 @@ import (
 
 // A Server holds the server details.
 type Server struct {
-	Name    string    `json:"name"` // node name or host name
-	Version string    `json:"version"`
-	Started time.Time `json:"started"`
-	Tenants []string  `json:"tenants"` // configured tenants first; set for each response
-	Socket  string    `json:"socket"`  // path of the operator socket
-	Mailbox bool      `json:"mailbox"` // whether the development mailbox is enabled
+	Name     string    `json:"name"` // node name or host name
+	Version  string    `json:"version"`
+	Started  time.Time `json:"started"`
+	Tenants  []string  `json:"tenants"` // at most maxListedTenants, configured tenants first
+	Profiles []string  `json:"profiles"`
+	Socket   string    `json:"socket"`  // path of the operator socket
+	Mailbox  bool      `json:"mailbox"` // whether the development mailbox is enabled
 }
 
 // A Setting is one configuration key and its value, with secrets redacted.
@@ -129,7 +130,7 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	return o, nil
 }
 
-// maxListedTenants limits the tenants that an error message lists.
+// maxListedTenants limits the tenants that the overview or an error message lists.
 const maxListedTenants = 100
 
 func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice) {
@@ -144,7 +145,7 @@ func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice
 }
 
 func namesOf(all []*tenancy.Tenant) (names []string) {
-	for _, t := range all {
+	for _, t := range all[:min(len(all), maxListedTenants)] {
 		names = append(names, t.Name)
 	}
 	return names
@@ -167,7 +168,7 @@ func (c *Console) tenant(operator string, req tenantRequest) (tenant, error) {
 	t := c.Host.Served.Named(req.Tenant)
 	if t == nil {
 		all := c.Host.Served.All()
-		return tenant{}, errConsoleTenantNotFound.With(strings.Join(namesOf(all[:min(len(all), maxListedTenants)]), ", "))
+		return tenant{}, errConsoleTenantNotFound.With(strings.Join(namesOf(all), ", "))
 	}
 	return tenant{c, operator, t.Name, t.Number, t.Policy}, nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/sideshow/apns2/token"
 
 	"kith/internal/legal/processors"
-	"kith/storage/keyfile"
 )
 
 // apns sends to the Apple Push Notification service, with token-based authentication.
@@ -23,7 +22,7 @@ type apns struct {
 }
 
 func newAPNs(net *httpClient, c APNs) (*apns, error) {
-	text, err := keyfile.ReadPrivate(c.KeyFile)
+	text, err := readKey(c.Key, c.KeyFile)
 	if err != nil {
 		return nil, err
 	}

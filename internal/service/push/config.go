@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/policy"
 	"kith/internal/outbound"
+	"kith/storage/keyfile"
 )
 
 // Config holds a tenant's push notification settings. The zero value enables only Web Push.
@@ -35,12 +36,16 @@ type FCM struct {
 	// KeyFile is the path to a service account's JSON key. The file must be readable only by its owner
 	// (mode 0600).
 	KeyFile string `toml:"key_file"`
+	// Key is the key itself. Stored tenants use it instead of KeyFile.
+	Key string `toml:"-"`
 }
 
 // APNs holds an app's settings for the Apple Push Notification service.
 type APNs struct {
 	// KeyFile is the path to the .p8 signing key. The file must be readable only by its owner (mode 0600).
 	KeyFile string `toml:"key_file"`
+	// Key is the key itself. Stored tenants use it instead of KeyFile.
+	Key string `toml:"-"`
 	// KeyID and TeamID identify the signing key and the Apple developer team that owns it.
 	KeyID  string `toml:"key_id"`
 	TeamID string `toml:"team_id"`
@@ -77,7 +82,7 @@ func (c Config) Validate() error {
 	if c.Contact != "" && !strings.HasPrefix(c.Contact, "mailto:") && !strings.HasPrefix(c.Contact, "https://") {
 		errs = append(errs, errors.New("contact must start with mailto: or https://"))
 	}
-	if a := c.APNs; a != (APNs{}) && (a.KeyFile == "" || a.KeyID == "" || a.TeamID == "" || a.Topic == "") {
+	if a := c.APNs; a != (APNs{}) && (a.KeyFile+a.Key == "" || a.KeyID == "" || a.TeamID == "" || a.Topic == "") {
 		errs = append(errs, errors.New("apns needs key_file, key_id, team_id and topic"))
 	}
 	if err := c.Webhook.hook().Validate(); err != nil {
@@ -96,7 +101,15 @@ func (c Config) CheckFiles() error {
 
 // Offer returns the providers for which the tenant's devices can register tokens.
 func (c Config) Offer() policy.PushProviders {
-	return policy.PushProviders{FCM: c.FCM.KeyFile != "", APNs: c.APNs.KeyFile != "", Webhook: c.Webhook.URL != "", PlainHTTP: c.InsecureEndpoints}
+	return policy.PushProviders{FCM: c.FCM != FCM{}, APNs: c.APNs.KeyFile+c.APNs.Key != "", Webhook: c.Webhook.URL != "", PlainHTTP: c.InsecureEndpoints}
+}
+
+// readKey returns key, or the contents of file if key is empty.
+func readKey(key, file string) ([]byte, error) {
+	if key != "" {
+		return []byte(key), nil
+	}
+	return keyfile.ReadPrivate(file)
 }
 
 func (w Webhook) hook() outbound.Webhook {

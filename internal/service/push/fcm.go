@@ -16,7 +16,6 @@ import (
 
 	"kith/internal/legal/processors"
 	"kith/internal/outbound"
-	"kith/storage/keyfile"
 )
 
 const (
@@ -48,7 +47,7 @@ type serviceAccount struct {
 }
 
 func newFCM(net *httpClient, c FCM) (*fcm, error) {
-	text, err := keyfile.ReadPrivate(c.KeyFile)
+	text, err := readKey(c.Key, c.KeyFile)
 	if err != nil {
 		return nil, err
 	}

@@ -63,12 +63,12 @@ func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider
 		pb.PushAddress_WEB_PUSH: &webPush{net: net, private: c.InsecureEndpoints, contact: cmp.Or(c.Contact, noContact)},
 	}
 	var err error
-	if c.FCM.KeyFile != "" {
+	if c.Offer().FCM {
 		if all[pb.PushAddress_FCM], err = newFCM(net, c.FCM); err != nil {
 			return nil, fmt.Errorf("fcm.key_file: %w", err)
 		}
 	}
-	if c.APNs.KeyFile != "" {
+	if c.Offer().APNs {
 		if all[pb.PushAddress_APNS], err = newAPNs(net, c.APNs); err != nil {
 			return nil, fmt.Errorf("apns.key_file: %w", err)
 		}

@@ -73,6 +73,9 @@ type Deps struct {
 // A Tenant holds the settings of a tenant that uses the built-in sign-in.
 type Tenant struct {
 	Config
+	// TokensOnly disables every method except Users.Token.
+	TokensOnly bool
+
 	Name     string
 	Number   entity.Tenant
 	Policy   *policy.Policy
@@ -196,7 +199,8 @@ func (rq *request) admit(req proto.Message) error {
 	if r, ok := req.(interface{ GetInstallation() *pb.Installation }); ok {
 		rq.installation = r.GetInstallation()
 	}
-	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil {
+	_, forToken := req.(*pb.UserTokenRequest)
+	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil || rq.TokensOnly && !forToken {
 		return errSignInNotEnabled
 	}
 	if rq.suspended {
@@ -252,7 +256,7 @@ func (s *Service) onlyTenant(matches func(*tenancy.Tenant) bool) (found *tenancy
 }
 
 func (rq *request) methods(req *pb.SignInMethodsRequest) (*pb.SignInMethodsResponse, error) {
-	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil {
+	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil || rq.TokensOnly {
 		return &pb.SignInMethodsResponse{}, nil
 	}
 	if rq.suspended {

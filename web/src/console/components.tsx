@@ -246,8 +246,11 @@ export interface ResultPage<T> {
   next?: number;
 }
 
-/** usePages returns the current page's cursor and a function that renders the Previous and Next buttons. */
-export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren] {
+/**
+ * usePages returns the current page's cursor, a function that renders the Previous and Next buttons, and a
+ * function that goes to the first page.
+ */
+export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At }) => ComponentChildren, () => void] {
   const before = useSignal<At[]>([]);
   const now = before.value;
   return [
@@ -275,6 +278,9 @@ export function usePages<At = number>(first = 0 as At): [At, (page: { next?: At 
           </button>
         </div>
       ),
+    () => {
+      before.value = [];
+    },
   ];
 }
 

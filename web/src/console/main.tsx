@@ -17,6 +17,7 @@ import { Overlays, confirmation } from './components.tsx';
 import { Configuration, Log } from './process.tsx';
 import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
+import { Tenant, Tenants } from './tenants.tsx';
 import { Inspections, User, Users } from './users.tsx';
 
 interface NavItem {
@@ -38,7 +39,8 @@ const places: NavItem[] = [
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
   { path: 'webhooks', name: 'Webhooks', icon: 'hook', All: Webhooks },
   { path: 'mailbox', name: 'Mailbox', icon: 'at', All: Mailbox },
-  { path: 'storage', name: 'Storage', icon: 'store', All: Storage, under: 'System' },
+  { path: 'tenants', name: 'Tenants', icon: 'tribes', All: Tenants, One: Tenant, under: 'System' },
+  { path: 'storage', name: 'Storage', icon: 'store', All: Storage },
   { path: 'cluster', name: 'Cluster', icon: 'globe', All: Cluster },
   { path: 'backups', name: 'Backups', icon: 'box', All: Backups },
   { path: 'log', name: 'Logs', icon: 'file', All: Log },
@@ -94,11 +96,15 @@ function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
           <select
             aria-label="Tenant"
             value={tenant.value}
-            onChange={(e) => location.assign(`?${e.currentTarget.value}#/${at.path}`)}
+            onChange={({ currentTarget: list }) => {
+              location.assign(list.value ? `?${list.value}#/${at.path}` : '#/tenants');
+              list.value ||= tenant.value;
+            }}
           >
-            {server.tenants.map((name) => (
+            {[...new Set([...server.tenants, tenant.value])].map((name) => (
               <option>{name}</option>
             ))}
+            <option value="">All tenants…</option>
           </select>
         </label>
       )}

@@ -27,7 +27,15 @@ export interface MetricHistory {
 }
 
 export interface Report {
-  server: { name: string; version: string; started: string; tenants: string[]; socket: string; mailbox: boolean };
+  server: {
+    name: string;
+    version: string;
+    started: string;
+    tenants: string[];
+    profiles: string[];
+    socket: string;
+    mailbox: boolean;
+  };
   at: string;
   notices: { what: string; why: string; page?: string; tenant?: string; since?: string }[];
   now: Metrics;

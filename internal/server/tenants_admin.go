@@ -1,0 +1,307 @@
+package server
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"maps"
+	mathrand "math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/feature/tenants"
+	"kith/actors/pb"
+	"kith/gateway/auth"
+	"kith/gateway/httpapi"
+	"kith/internal/config"
+)
+
+// maxRegistryAttempts limits the retries of a command that drew a used number or raced with another change.
+const maxRegistryAttempts = 32
+
+// tenantHandlers returns the endpoints that manage tenants, keyed by path under /admin/. Each change is
+// recorded in the audit log first, and is durable and in force on this node when its handler returns.
+func (o Operator) tenantHandlers() map[string]httpapi.ConsoleHandler {
+	return map[string]httpapi.ConsoleHandler{
+		"tenants":         httpapi.JSONHandler(o.listTenants),
+		"tenants/create":  httpapi.JSONHandler(o.createTenant),
+		"tenants/set":     httpapi.JSONHandler(o.setTenant),
+		"tenants/secret":  httpapi.JSONHandler(o.rotateSecret),
+		"tenants/suspend": httpapi.JSONHandler(o.suspendTenant),
+		"tenants/resume":  httpapi.JSONHandler(o.resumeTenant),
+		"tenants/delete":  httpapi.JSONHandler(o.deleteTenant),
+	}
+}
+
+func (o Operator) listTenants(_ string, req httpapi.TenantsRequest) (httpapi.Tenants, error) {
+	if req.After != "" && !config.IsTenantName(req.After) {
+		return httpapi.Tenants{}, entity.ErrFieldInvalid.With("after", "must be a tenant name")
+	}
+	rows, err := o.tenantRows(&pb.ListTenantsRequest{Prefix: req.Prefix, After: req.After, Limit: req.Limit})
+	if err != nil {
+		return httpapi.Tenants{}, err
+	}
+	page := httpapi.Tenants{Tenants: []httpapi.Tenant{}, Total: int(rows.Total) + len(o.Config.Tenants)}
+	for _, row := range rows.Tenants {
+		if page.Tenants = append(page.Tenants, o.describeTenant(row)); rows.More {
+			page.Next = row.Name
+		}
+	}
+	for name, t := range o.Config.Tenants {
+		if strings.HasPrefix(name, req.Prefix) && name > req.After && (!rows.More || name <= page.Next) {
+			page.Tenants = append(page.Tenants, httpapi.Tenant{Tenant: name, Source: "config", State: "active", Profile: t.Profile})
+		}
+	}
+	slices.SortFunc(page.Tenants, func(a, b httpapi.Tenant) int { return strings.Compare(a.Tenant, b.Tenant) })
+	return page, nil
+}
+
+func (o Operator) createTenant(operator string, req httpapi.CreateTenantRequest) (none httpapi.TenantCredentials, err error) {
+	row := &pb.StoredTenant{
+		Name: req.Tenant, Org: cmp.Or(req.Org, req.Tenant), App: cmp.Or(req.App, req.Tenant), Profile: cmp.Or(req.Profile, config.DefaultProfile),
+		ClientId: rand.Text(), Salt: []byte(rand.Text()),
+	}
+	if err := config.CheckTenantNames(row.Name, row.Org, row.App); err != nil {
+		return none, errInvalidOperatorArgument.With(err)
+	}
+	if err := o.requireNeverConfigured(row.Name); err != nil {
+		return none, err
+	}
+	if err := o.checkTenantRow(row); err != nil {
+		return none, err
+	}
+	if err := o.auditTenant(operator, row.Name, "asked to create the tenant"); err != nil {
+		return none, err
+	}
+	for range maxRegistryAttempts {
+		row.Number = uint32(entity.FirstStoredTenant + mathrand.N(entity.LastStoredTenant-entity.FirstStoredTenant+1))
+		if err = o.changeRegistry("Tenants.Create", &pb.CreateTenantRequest{Tenant: row.CloneVT()}); !errors.Is(err, tenants.ErrNumberTaken) {
+			break
+		}
+	}
+	if err != nil {
+		return none, err
+	}
+	credentials, err := o.issueSecret(row, 0)
+	if err != nil {
+		return none, errTenantHasNoSecret.With(err, row.Name)
+	}
+	return credentials, nil
+}
+
+// requireNeverConfigured rejects a name that any node's configuration has or had. Such a tenant keeps its
+// data, and can be configured again.
+func (o Operator) requireNeverConfigured(name string) error {
+	if _, ok := o.shown.Load().Tenants[name]; ok {
+		return errTenantIsConfigured.With(name)
+	}
+	if err := o.Host.CatchUp(); err != nil {
+		return err
+	}
+	view := o.DB.Snapshot()
+	known, err := entity.ReadConfiguredTenants(view)
+	if err = errors.Join(err, view.Close()); err == nil && known[name] != 0 {
+		return errTenantWasConfigured.With(name)
+	}
+	return err
+}
+
+func (o Operator) setTenant(operator string, req httpapi.SetTenantRequest) (none httpapi.Tenant, err error) {
+	if len(req.Settings) == 0 {
+		return none, entity.ErrFieldRequired.With("settings")
+	}
+	for attempt := range maxRegistryAttempts {
+		row, err := o.tenantRow(req.Tenant)
+		if err == nil {
+			err = o.changeSettings(row, req.Settings)
+		}
+		if err == nil && attempt == 0 {
+			err = o.auditTenant(operator, row.Name, "asked to set "+strings.Join(slices.Sorted(maps.Keys(req.Settings)), ", "))
+		}
+		if err != nil {
+			return none, err
+		}
+		err = o.changeRegistry("Tenants.Set", &pb.SetTenantRequest{Number: row.Number, Version: row.Version, Profile: row.Profile, Settings: row.Settings})
+		if !errors.Is(err, tenants.ErrChanged) {
+			return o.describeTenant(row), err
+		}
+	}
+	return none, tenants.ErrChanged
+}
+
+// changeSettings applies changes to a row and validates the result. An empty value removes a setting.
+func (o Operator) changeSettings(row *pb.StoredTenant, changes map[string]string) error {
+	keys, err := o.keysOf(row)
+	if err != nil {
+		return err
+	}
+	for key, value := range changes {
+		before := len(row.Settings)
+		row.Settings = slices.DeleteFunc(row.Settings, func(s *pb.TenantSetting) bool { return s.Key == key })
+		switch {
+		case key == "profile":
+			row.Profile = cmp.Or(value, config.DefaultProfile)
+		case value != "":
+			row.Settings = append(row.Settings, keys.seal(key, value))
+		case len(row.Settings) == before:
+			return errInvalidOperatorArgument.With(key + " has no value, and the tenant has no such setting to remove")
+		}
+	}
+	slices.SortFunc(row.Settings, func(a, b *pb.TenantSetting) int { return strings.Compare(a.Key, b.Key) })
+	return o.checkTenantRow(row)
+}
+
+// checkTenantRow returns an error if the tenant could not be served with this row.
+func (o Operator) checkTenantRow(row *pb.StoredTenant) error {
+	if _, err := o.decodeTenant(row); err != nil {
+		return errInvalidOperatorArgument.With(err)
+	}
+	return nil
+}
+
+func (o Operator) rotateSecret(operator string, req httpapi.TenantSecretRequest) (httpapi.TenantCredentials, error) {
+	row, err := o.auditedTenantRow(operator, req.Tenant, "asked for a new client secret")
+	if err != nil {
+		return httpapi.TenantCredentials{}, err
+	}
+	return o.issueSecret(row, req.Seconds)
+}
+
+// issueSecret creates a client secret, and revokes the earlier ones after a grace period.
+func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (httpapi.TenantCredentials, error) {
+	secret, hash := auth.NewServerKey(row.Name)
+	key := &pb.ServerKey{Name: "client-" + strings.ToLower(rand.Text()[:8]), Hash: hash, ClientSecret: true}
+	for _, scope := range slices.Sorted(maps.Keys(pb.Op_Scope_name))[1:] { // Skip SCOPE_UNSPECIFIED.
+		key.Scopes = append(key.Scopes, pb.Op_Scope(scope))
+	}
+	tenant := entity.Tenant(row.Number)
+	_, err := o.CallOn(entity.TenantRef(tenant), entity.Caller{Tenant: tenant}, "Keys.Create", &pb.CreateKeyRequest{Key: key, Seconds: graceSeconds})
+	return httpapi.TenantCredentials{Tenant: row.Name, Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, ClientSecret: secret}, err
+}
+
+func (o Operator) suspendTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to suspend the tenant")
+	if err != nil {
+		return httpapi.Tenant{}, err
+	}
+	return o.changeState(row, "Tenants.Suspend", &pb.SuspendTenantRequest{Number: row.Number})
+}
+
+func (o Operator) resumeTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to resume the tenant")
+	if err != nil {
+		return httpapi.Tenant{}, err
+	}
+	return o.changeState(row, "Tenants.Resume", &pb.ResumeTenantRequest{Number: row.Number})
+}
+
+// changeState runs a command and returns the tenant's new description.
+func (o Operator) changeState(row *pb.StoredTenant, method string, req entity.Message) (none httpapi.Tenant, err error) {
+	if err = o.changeRegistry(method, req); err == nil {
+		row, err = o.tenantRow(row.Name)
+	}
+	if err != nil {
+		return none, err
+	}
+	return o.describeTenant(row), nil
+}
+
+func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (httpapi.Tenant, error) {
+	row, err := o.auditedTenantRow(operator, req.Tenant, "asked to delete the tenant")
+	if err != nil {
+		return httpapi.Tenant{}, err
+	}
+	err = o.changeRegistry("Tenants.Delete", &pb.DeleteTenantRequest{Number: row.Number})
+	return httpapi.Tenant{Tenant: row.Name, Source: "store", State: "deleted", Profile: row.Profile}, err
+}
+
+// Token implements httpapi.Admin.
+func (o Operator) Token(req httpapi.TokenRequest) (token httpapi.Token, err error) {
+	if _, err := o.tenantRow(req.Tenant); err != nil { // This also waits for changes made on other nodes.
+		return token, err
+	}
+	t, err := o.tenantNamed(req.Tenant)
+	if err != nil {
+		return token, err
+	}
+	if most := entity.TokenMaxTTL.Of(t.Policy); req.Seconds > int64(most.Seconds()) {
+		return token, errInvalidOperatorArgument.With("the tenant's tokens last at most " + config.DurationText(most) + " (token_max_ttl in its policy)")
+	}
+	now := o.Host.Now().Unix()
+	token.Claims = auth.Claims{User: req.User, Tenant: t.Name, Device: req.Device, Audience: settingsOf(t).Audience, IssuedAt: now, Expires: now + req.Seconds}
+	if token.Token, err = auth.MintAccess(settingsOf(t).key, token.Claims); err != nil {
+		return token, errInvalidOperatorArgument.With(err)
+	}
+	return token, nil
+}
+
+// auditedTenantRow returns a stored tenant's row, and records what the operator is about to do with it.
+func (o Operator) auditedTenantRow(operator, name, what string) (*pb.StoredTenant, error) {
+	row, err := o.tenantRow(name)
+	if err != nil {
+		return nil, err
+	}
+	return row, o.auditTenant(operator, name, what)
+}
+
+// maxTenantAuditBytes limits the text of an audit record, which can list many settings.
+const maxTenantAuditBytes = 1000
+
+func (o Operator) auditTenant(operator, name, what string) error {
+	return o.Host.RecordAudit(entity.AuditRecord{Operator: operator, Tenant: name, Reason: entity.Truncate(what, maxTenantAuditBytes)})
+}
+
+// tenantRow returns a copy of the row of an active or suspended tenant.
+func (o Operator) tenantRow(name string) (*pb.StoredTenant, error) {
+	if name == "" {
+		return nil, entity.ErrFieldRequired.With("tenant")
+	}
+	rows, err := o.tenantRows(&pb.ListTenantsRequest{Prefix: name, Limit: 1})
+	switch _, configured := o.Config.Tenants[name]; {
+	case err != nil:
+		return nil, err
+	case len(rows.Tenants) > 0 && rows.Tenants[0].Name == name:
+		return rows.Tenants[0], nil
+	case configured:
+		return nil, errTenantIsConfigured.With(name)
+	}
+	return nil, errTenantNotConfigured.With(name)
+}
+
+// tenantRows reads the registry. The result includes every change that any node has acknowledged.
+func (o Operator) tenantRows(req *pb.ListTenantsRequest) (*pb.ListTenantsResponse, error) {
+	if req.Prefix != "" && !config.IsTenantName(req.Prefix) {
+		req.Prefix = "?" // It matches nothing either, but is valid in a row key.
+	}
+	reply, err := o.CallOn(entity.TenantRegistry, entity.Caller{}, "Tenants.List", req)
+	if err != nil {
+		return nil, err
+	}
+	return reply.(*pb.ListTenantsResponse), nil
+}
+
+func (o Operator) changeRegistry(method string, req entity.Message) error {
+	_, err := o.CallOn(entity.TenantRegistry, entity.Caller{}, method, req)
+	return err
+}
+
+func (o Operator) describeTenant(row *pb.StoredTenant) httpapi.Tenant {
+	t := httpapi.Tenant{
+		Tenant: row.Name, Source: "store", State: strings.ToLower(row.State.String()), Profile: row.Profile,
+		Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, Created: time.UnixMilli(row.CreatedAt).UTC(), Settings: map[string]string{},
+	}
+	if row.DeleteAt != 0 {
+		t.DeleteAt = time.UnixMilli(row.DeleteAt).UTC()
+	}
+	for _, s := range row.Settings {
+		t.Settings[s.Key] = cmp.Or(s.Value, "(not shown)")
+	}
+	if problem, ok := o.registryState.problems.Load(row.Number); ok {
+		t.Problem = problem.(string)
+	}
+	return t
+}
+
+func appKey(row *pb.StoredTenant) string { return row.Org + "#" + row.App }

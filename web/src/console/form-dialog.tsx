@@ -1,0 +1,72 @@
+// A modal form that stays open until the server accepts it.
+
+import { useSignal } from '@preact/signals';
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+
+interface Props {
+  title: string;
+  button: string;
+  destructive?: boolean;
+  /** Receives the trimmed values by field name. A result replaces the form; otherwise the dialog closes. */
+  submit: (form: Record<string, string>) => Promise<VNode | void>;
+  close: () => void;
+  children: ComponentChildren;
+}
+
+export function FormDialog({ title, button, destructive, submit, close, children }: Props) {
+  const box = useRef<HTMLDialogElement>(null);
+  const [busy, error, result] = [useSignal(false), useSignal(''), useSignal<VNode | void>(undefined)];
+  useLayoutEffect(() => box.current!.showModal(), []);
+  const send = async (e: Event) => {
+    e.preventDefault();
+    const fields = [...new FormData(e.currentTarget as HTMLFormElement)];
+    [busy.value, error.value] = [true, ''];
+    try {
+      result.value = await submit(Object.fromEntries(fields.map(([name, value]) => [name, String(value).trim()])));
+      if (!result.value) box.current?.close();
+    } catch (no) {
+      error.value = (no as Error).message;
+    }
+    busy.value = false;
+  };
+  return (
+    <dialog class="over card" ref={box} aria-label={title} onClose={close}>
+      <header class="bar">
+        <h2 class="grow cut">{title}</h2>
+      </header>
+      {result.value ? (
+        <form key="result" class="form scroll" method="dialog">
+          {result.value}
+          <div class="ends">
+            <button class="button main">Done</button>
+          </div>
+        </form>
+      ) : (
+        <form class="form scroll" autocomplete="off" spellcheck={false} onSubmit={send}>
+          {children}
+          {error.value && (
+            <p class="strip" role="alert">
+              {error.value}
+            </p>
+          )}
+          <div class="ends">
+            <button type="button" class="button" disabled={busy.value} onClick={() => box.current!.close()}>
+              Cancel
+            </button>
+            <button class={destructive ? 'button bad' : 'button main'} disabled={busy.value}>
+              {button}
+            </button>
+          </div>
+        </form>
+      )}
+    </dialog>
+  );
+}
+
+export const Field = ({ label, children }: { label: string; children: ComponentChildren }) => (
+  <label class="labeled">
+    <span class="small soft">{label}</span>
+    <span class="field">{children}</span>
+  </label>
+);
