@@ -271,9 +271,10 @@ export interface Methods {
   /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
-   * Token issues an access token for a user, in tenants with `accounts = "kith"`. If the user has no
-   * credentials, the token's holder can add the first one, so the token can serve as an invitation or
-   * restore access. Revoking the server key does not invalidate the token; use Devices.SignOut for that.
+   * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
+   * With Kith's accounts, if the user has no credentials, the token's holder can add the first one, so the
+   * token can serve as an invitation or restore access. Revoking the server key does not invalidate the
+   * token; use Devices.SignOut for that.
    */
   'Users.Token': [UserTokenRequest, UserTokenResponse];
   /**
