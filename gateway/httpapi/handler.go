@@ -37,7 +37,7 @@ type RequestInfo struct {
 // an error if a service has no such method, or already has a Handler.
 func (s *Server) Handle(h Handler, services ...string) error {
 	for _, service := range services {
-		if !slices.ContainsFunc(s.registry.Methods(), func(m *entity.Method) bool { return m.Gateway && strings.HasPrefix(m.Name, service+".") }) {
+		if !slices.ContainsFunc(s.registry.PublicMethods(), func(m *entity.Method) bool { return m.Gateway && strings.HasPrefix(m.Name, service+".") }) {
 			return fmt.Errorf("service %s has no gateway methods", service)
 		}
 		if s.handlers[service] != nil {
