@@ -37,8 +37,8 @@ type SimHints struct {
 	Sequence []string
 }
 
-// A Part is one component of a Feature. Create it with Command, Query, Before, After, OnChange,
-// ConsumedBy, Kind, Define or Verify.
+// A Part is one component of a Feature. Create it with Command, Query, Before, After, AfterCommands,
+// OnChange, ConsumedBy, Kind, Define or Verify.
 type Part struct {
 	in      proto.Message // the request or event type handled
 	out     proto.Message // methods only
@@ -55,6 +55,8 @@ type Part struct {
 	kind  pb.Kind // Kind, Verify and OnClockBack only
 	rules *KindRules
 	check Check
+
+	afterCommands func(*Method) (CommandHook, error) // AfterCommands only
 
 	defines, value any // Define only: a definitionKey and its value
 }
@@ -99,6 +101,34 @@ func Before[Req proto.Message](h func(*Tx, Req) error) Part {
 func After[Event proto.Message](h func(*Tx, Event) error) Part {
 	var in Event
 	return Part{in: in, after: func(tx *Tx, m proto.Message) error { return h(tx, m.(Event)) }}
+}
+
+// A CommandHook receives the request of a command. An error fails the command.
+type CommandHook func(*Tx, proto.Message) error
+
+// AfterCommands registers hooks for commands that are selected by their declarations. New calls hookFor
+// once for each command, and reports its error. The hook, if not nil, runs in the same transaction after
+// the handler and its After hooks have succeeded. Commands without a hook incur no cost.
+func AfterCommands(hookFor func(*Method) (CommandHook, error)) Part {
+	return Part{afterCommands: hookFor}
+}
+
+func (r *Registry) addCommandHooks(hookFor func(*Method) (CommandHook, error)) (errs []error) {
+	for _, m := range r.methods(func(m *Method) bool { return m.command != nil }) {
+		hook, err := hookFor(m)
+		if errs = append(errs, err); hook == nil {
+			continue
+		}
+		handler := m.command
+		m.command = func(tx *Tx, req proto.Message) (proto.Message, error) {
+			reply, err := handler(tx, req)
+			if Public(err) != nil || tx.err != nil {
+				return reply, err
+			}
+			return reply, hook(tx, req)
+		}
+	}
+	return errs
 }
 
 // OnChange registers a hook that runs on every entity of a kind after the server starts with a new value

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +22,9 @@ type Consumer struct {
 	Events   []proto.Message // the event types to receive
 	Backfill bool            // a new consumer also receives all existing events
 	Index    *Index          // set for the indexer, which the host runs without a handler
+	// Selects, if set, adds the events for which it returns true to Events, including those of custom
+	// features. New calls it with an empty message of each type.
+	Selects func(event proto.Message) bool
 	// StartEvent, if set, disables the consumer for a tenant until the tenant's first event of this type.
 	// An unused consumer therefore costs nothing.
 	StartEvent proto.Message
@@ -46,6 +51,9 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 				continue
 			}
 			consumer := *p.consumer
+			if consumer.Selects != nil {
+				consumer.Events = slices.Concat(consumer.Events, r.selectEvents(consumer.Selects))
+			}
 			consumer.types, consumer.number = map[uint32]bool{}, hashNumber("outside", 0, consumer.Name)
 			for _, e := range consumer.Events {
 				t := r.events.byName[e.ProtoReflect().Descriptor().FullName()]
@@ -68,6 +76,15 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 		}
 	}
 	return errs
+}
+
+func (r *Registry) selectEvents(selects func(proto.Message) bool) (events []proto.Message) {
+	for _, name := range slices.Sorted(maps.Keys(r.events.byName)) {
+		if e := r.events.byName[name].body.New().Interface(); selects(e) {
+			events = append(events, e)
+		}
+	}
+	return events
 }
 
 // Consumer returns the named consumer, or nil.

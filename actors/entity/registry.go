@@ -164,6 +164,9 @@ func (r *Registry) addGateway(m *Method, rpc protoreflect.MethodDescriptor) erro
 func (r *Registry) addHooks(features []Feature) (errs []error) {
 	for _, f := range features {
 		for _, p := range f.Parts {
+			if p.afterCommands != nil {
+				errs = append(errs, r.addCommandHooks(p.afterCommands)...)
+			}
 			if p.before == nil && p.after == nil {
 				continue
 			}

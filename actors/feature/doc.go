@@ -53,10 +53,27 @@
 //   - Document every public method and event: /docs shows the comments. It extracts events, errors
 //     and limits from your Go code and script, so run `make generate` when those change.
 //
+// Text:
+//
+// A tenant's webhook can check user-written text before others see it. Classify every string and
+// Content in the request of a public command, at any depth, or the server does not start. Fields
+// whose names end in _id or _ids are exempt.
+//
+//	string name = 3 [(user_text) = SHARED];          other users can read it, so it is checked
+//	string question = 4 [(user_text) = IN_MESSAGE];  it becomes part of a message, which is checked
+//	string draft = 5 [(user_text) = PRIVATE];        no other user can read it
+//	string zone = 6 [(user_text) = STRUCTURED];      it is a date, a code or a ref, not free text
+//
+// The check needs no code. It runs after your handler succeeds, and a rejection discards the
+// handler's changes. A gateway method is not a command: mark its text as SHARED in the internal
+// command that stores it (see Profiles.SignUp).
+//
 // Events and tables:
 //
 //   - An event carries the data that a client needs to update its screen. Use class HISTORY for
 //     messages, CHANGE for changes that rows also hold, and SIGNAL for events that may be lost.
+//   - Set webhook: true to deliver an event to the tenant's webhook, and list it in
+//     docs/webhooks.md. PollVoted would arrive as "poll.voted".
 //   - For rows with a TTL, name their time field and the policy key: retention: WITH_ENTITY at:
 //     "connected_at" keep: "device_ttl". The kernel deletes expired rows.
 //   - Refer to users by member number. Erasure unlinks the number from the user.
@@ -267,21 +284,33 @@
 //	actors/user                         privacy rules, and shared tables of a user
 //	actors/sim                          the oracle's independent model of those rules
 //	actors/mutant                       a deliberate bug that the simulation must find
-//	actors/feature/webhooks             the list of delivered events, and checks of user text
 //	actors/feature/notices, push        notification reasons and texts
 //	actors/feature/files, tribes        access to files outside messages; abuse reports
 //	actors/feature/search, discovery    content that must be searchable
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service
-//	gateway/httpapi                     HTTP routes that are not methods
 //	actors/architecture_test.go         the allowed imports of a new package
 //	web/src                             the web client's screens
 //	docs/decisions                      the reasons for a change to shared code
 //
-// Take care with webhooks. User text that is not part of a message needs its own hook in
-// webhooks/check.go. Without one, the text silently bypasses the tenant's check.
-//
 // `make feature` does not check the `trials` table, so also run `make clients`.
+//
+// # HTTP routes
+//
+// Every public method is served over HTTP automatically. For any other endpoint, give your service
+// a Mount method, and register the service in internal/server:
+//
+//	func (s *Service) Mount(h *httpapi.Server) error {
+//		return h.Mount(httpapi.Route{
+//			Path: "/v1/polls/{id}/{seq}", Name: "poll_csv", Rules: "Polls.Voters", Serve: s.serveCSV,
+//		})
+//	}
+//
+// With Rules, the route has the same authentication, scopes and rate limit as the named method. Its
+// handler reads x.PathValue("id"), calls entities with x.Call, and returns httpapi.ProblemOf(err)
+// on failure. An API with its own authentication and error format sets Middleware and WriteError
+// instead (see httpapi.Route). Register the handler of gateway methods with h.Handle. Test routes
+// with package httpapitest; internal/service/calendars is a short example.
 //
 // # Features in a custom server
 //
@@ -289,7 +318,7 @@
 // registers the feature: kith.Main(todos.Feature). Such a feature follows three more rules:
 //
 //   - Its .proto file has its own package, shares a directory with its generated code, and uses fully
-//     qualified options: option (kith.v1.op).
+//     qualified options: option (kith.v1.op), [(kith.v1.user_text) = SHARED].
 //   - Its event and table numbers are in the range 0x4000 to 0x6FFF, which Kith never uses.
 //   - Its service names must not collide with future Kith services, because clients call methods by
 //     service and name.

@@ -616,17 +616,17 @@ var File_actors_feature_accessories_accessories_proto protoreflect.FileDescripto
 
 const file_actors_feature_accessories_accessories_proto_rawDesc = "" +
 	"\n" +
-	",actors/feature/accessories/accessories.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"L\n" +
+	",actors/feature/accessories/accessories.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"R\n" +
 	"\x14PairAccessoryRequest\x12 \n" +
-	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"'\n" +
+	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x04name\"'\n" +
 	"\x15PairAccessoryResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"[\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"a\n" +
 	"\x16RenameAccessoryRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\x19\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x03R\x04name\"\x19\n" +
 	"\x17RenameAccessoryResponse\"G\n" +
 	"\x16UnpairAccessoryRequest\x12\x1d\n" +
 	"\n" +

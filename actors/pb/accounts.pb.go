@@ -1682,10 +1682,10 @@ const file_actors_feature_accounts_accounts_proto_rawDesc = "" +
 	"\x15NotePrivilegeResponse\"+\n" +
 	"\x15ForgetRelationRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x18\n" +
-	"\x16ForgetRelationResponse\"\x1c\n" +
-	"\rAccountErased:\v\x92\xb5\x18\a\b\xa0\x03\x10\x02\x18\x01\"7\n" +
+	"\x16ForgetRelationResponse\"\x1e\n" +
+	"\rAccountErased:\r\x92\xb5\x18\t\b\xa0\x03\x10\x02\x18\x01 \x01\"9\n" +
 	"\vAccountIdle\x12\x1b\n" +
-	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\v\x92\xb5\x18\a\b\xa1\x03\x10\x02\x18\x01\"\xa2\x01\n" +
+	"\terased_at\x18\x01 \x01(\x03R\berasedAt:\r\x92\xb5\x18\t\b\xa1\x03\x10\x02\x18\x01 \x01\"\xa2\x01\n" +
 	"\fDataLocation\x12)\n" +
 	"\x10grants_privilege\x18\x01 \x01(\bR\x0fgrantsPrivilege\x12#\n" +
 	"\rhas_privilege\x18\x02 \x01(\bR\fhasPrivilege:B\x9a\xb5\x18>\b\x80\x02\x1a0to locate your data in other parts of the server0\x01@\x01J\x01\tX\x012\xa7\x0e\n" +

@@ -2186,13 +2186,13 @@ var File_actors_feature_ages_ages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"k\n" +
+	"\x1eactors/feature/ages/ages.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"w\n" +
 	"\x11DeclareAgeRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1d\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12#\n" +
 	"\n" +
-	"birth_date\x18\x02 \x01(\tR\tbirthDate\x12\x18\n" +
-	"\acountry\x18\x03 \x01(\tR\acountry\"_\n" +
+	"birth_date\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\tbirthDate\x12\x1e\n" +
+	"\acountry\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\acountry\"_\n" +
 	"\x12DeclareAgeResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x02 \x01(\x03R\frefusedUntil\"\x0f\n" +
@@ -2203,12 +2203,12 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12#\n" +
 	"\rcountry_asked\x18\x04 \x01(\bR\fcountryAsked\x12!\n" +
 	"\ffrozen_until\x18\x05 \x01(\x03R\vfrozenUntil\x12\x1c\n" +
-	"\tguardians\x18\x06 \x01(\bR\tguardians\"b\n" +
+	"\tguardians\x18\x06 \x01(\bR\tguardians\"h\n" +
 	"\x10ReportAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x13\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1c\n" +
+	"\x06reason\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"\x13\n" +
 	"\x11ReportAgeResponse\"F\n" +
 	"\x16ListAgeReportedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
@@ -2228,14 +2228,14 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05close\x18\x04 \x01(\bR\x05close\"\x9a\x01\n" +
+	"\x05close\x18\x04 \x01(\bR\x05close\"\xa6\x01\n" +
 	"\x11CorrectAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1d\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12#\n" +
 	"\n" +
-	"birth_date\x18\x03 \x01(\tR\tbirthDate\x12\x18\n" +
-	"\acountry\x18\x04 \x01(\tR\acountry\x12\x14\n" +
+	"birth_date\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\tbirthDate\x12\x1e\n" +
+	"\acountry\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\acountry\x12\x14\n" +
 	"\x05erase\x18\x05 \x01(\bR\x05erase\":\n" +
 	"\x12CorrectAgeResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\"R\n" +

@@ -4446,9 +4446,9 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x1b\n" +
 	"\tparent_id\x18\x03 \x01(\x04R\bparentId\x12\x12\n" +
-	"\x04post\x18\x04 \x01(\x04R\x04post\"\xb6\x02\n" +
-	"\fGrantRequest\x12\x1c\n" +
-	"\tassistant\x18\x01 \x01(\tR\tassistant\x12*\n" +
+	"\x04post\x18\x04 \x01(\x04R\x04post\"\xbc\x02\n" +
+	"\fGrantRequest\x12\"\n" +
+	"\tassistant\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\tassistant\x12*\n" +
 	"\x05scope\x18\x02 \x01(\x0e2\x14.kith.v1.Grant.ScopeR\x05scope\x12'\n" +
 	"\x0fconversation_id\x18\x03 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x04 \x01(\x03R\x05since\x12\x16\n" +
@@ -4549,10 +4549,10 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x16ForgetUseTextsResponse\"@\n" +
 	"\x10ListUsageRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"Z\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\"`\n" +
 	"\x11AuditUsageRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1c\n" +
+	"\x06cursor\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"Q\n" +
 	"\x11ListUsageResponse\x12$\n" +
 	"\x04uses\x18\x01 \x03(\v2\x10.kith.v1.UseItemR\x04uses\x12\x16\n" +

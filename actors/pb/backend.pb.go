@@ -961,12 +961,12 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\x01 \x01(\x03R\tcreatedAt\x12\x16\n" +
 	"\x06online\x18\x02 \x01(\bR\x06online\x12#\n" +
-	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"d\n" +
+	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\"j\n" +
 	"\x12SuspendUserRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x15\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1c\n" +
+	"\x06reason\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"\x15\n" +
 	"\x13SuspendUserResponse\"N\n" +
 	"\x14ReinstateUserRequest\x12\x1d\n" +
 	"\n" +

@@ -790,14 +790,14 @@ var File_actors_feature_browsing_browsing_proto protoreflect.FileDescriptor
 
 const file_actors_feature_browsing_browsing_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x97\x01\n" +
+	"&actors/feature/browsing/browsing.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x9d\x01\n" +
 	"\x13SetFavouriteRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02on\x18\x04 \x01(\bR\x02on\x12\x16\n" +
-	"\x06folder\x18\x05 \x01(\tR\x06folder\"\x16\n" +
+	"\x02on\x18\x04 \x01(\bR\x02on\x12\x1c\n" +
+	"\x06folder\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x03R\x06folder\"\x16\n" +
 	"\x14SetFavouriteResponse\"\x17\n" +
 	"\x15ListFavouritesRequest\"L\n" +
 	"\x16ListFavouritesResponse\x122\n" +

@@ -748,12 +748,12 @@ var File_actors_feature_channels_channels_proto protoreflect.FileDescriptor
 
 const file_actors_feature_channels_channels_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xa3\x01\n" +
+	"&actors/feature/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xaf\x01\n" +
 	"\x14CreateChannelRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x16\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12&\n" +
+	"\vdescription\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\vdescription\x12\x16\n" +
 	"\x06public\x18\x04 \x01(\bR\x06public\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x05 \x01(\bR\n" +
@@ -782,15 +782,15 @@ const file_actors_feature_channels_channels_proto_rawDesc = "" +
 	"\x05posts\x18\x01 \x03(\v2\x12.kith.v1.PostViewsR\x05posts\"3\n" +
 	"\tPostViews\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05views\x18\x02 \x01(\rR\x05views\"1\n" +
+	"\x05views\x18\x02 \x01(\rR\x05views\"3\n" +
 	"\x0eChannelCreated\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name:\v\x92\xb5\x18\a\b\xc0\x01\x10\x02\x18\x01\"\x1d\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name:\r\x92\xb5\x18\t\b\xc0\x01\x10\x02\x18\x01 \x01\"\x1d\n" +
 	"\x0eSubscriberLeft:\v\x92\xb5\x18\a\b\xc1\x01\x10\x02\x18\x01\"\x1c\n" +
-	"\rAdminsChanged:\v\x92\xb5\x18\a\b\xc2\x01\x10\x02\x18\x01\"=\n" +
+	"\rAdminsChanged:\v\x92\xb5\x18\a\b\xc2\x01\x10\x02\x18\x01\"?\n" +
 	"\x0eChannelChanged\x12\x1e\n" +
 	"\n" +
 	"signatures\x18\x01 \x01(\bR\n" +
-	"signatures:\v\x92\xb5\x18\a\b\xc3\x01\x10\x02\x18\x01\"u\n" +
+	"signatures:\r\x92\xb5\x18\t\b\xc3\x01\x10\x02\x18\x01 \x01\"u\n" +
 	"\fViewPosition\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:S\x9a\xb5\x18O\b\x88\x01\x1a&to count your view of a post only once*\x19conversations/<id>/viewed0\x03@\x01J\x01\x02X\x01\"R\n" +
 	"\n" +

@@ -723,17 +723,17 @@ var File_actors_feature_consents_consents_proto protoreflect.FileDescriptor
 
 const file_actors_feature_consents_consents_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/consents/consents.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"g\n" +
+	"&actors/feature/consents/consents.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"m\n" +
 	"\x12GiveConsentRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
-	"\apurpose\x18\x02 \x01(\tR\apurpose\x12\x18\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1e\n" +
+	"\apurpose\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\apurpose\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\rR\aversion\"\x15\n" +
-	"\x13GiveConsentResponse\"Q\n" +
+	"\x13GiveConsentResponse\"W\n" +
 	"\x16WithdrawConsentRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
-	"\apurpose\x18\x02 \x01(\tR\apurpose\"\x19\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1e\n" +
+	"\apurpose\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\apurpose\"\x19\n" +
 	"\x17WithdrawConsentResponse\"\x15\n" +
 	"\x13ListConsentsRequest\"H\n" +
 	"\x14ListConsentsResponse\x120\n" +

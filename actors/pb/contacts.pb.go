@@ -1515,14 +1515,14 @@ var File_actors_feature_contacts_contacts_proto protoreflect.FileDescriptor
 
 const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/contacts/contacts.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"\x88\x01\n" +
+	"&actors/feature/contacts/contacts.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"\x94\x01\n" +
 	"\x12SaveContactRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1d\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12#\n" +
 	"\n" +
-	"first_name\x18\x03 \x01(\tR\tfirstName\x12\x1b\n" +
-	"\tlast_name\x18\x04 \x01(\tR\blastName\"\x15\n" +
+	"first_name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x03R\tfirstName\x12!\n" +
+	"\tlast_name\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x03R\blastName\"\x15\n" +
 	"\x13SaveContactResponse\"N\n" +
 	"\x14RemoveContactRequest\x12\x1d\n" +
 	"\n" +
@@ -1534,11 +1534,11 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"a\n" +
 	"\x14ListContactsResponse\x121\n" +
 	"\bcontacts\x18\x01 \x03(\v2\x15.kith.v1.SavedContactR\bcontacts\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x8c\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x92\x01\n" +
 	"\x15ImportContactsRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x121\n" +
-	"\bcontacts\x18\x02 \x03(\v2\x15.kith.v1.PhoneContactR\bcontacts\x12!\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x127\n" +
+	"\bcontacts\x18\x02 \x03(\v2\x15.kith.v1.PhoneContactB\x04\xb8\xb5\x18\x03R\bcontacts\x12!\n" +
 	"\fcalling_code\x18\x03 \x01(\rR\vcallingCode\"m\n" +
 	"\fPhoneContact\x12!\n" +
 	"\fphone_number\x18\x01 \x01(\tR\vphoneNumber\x12\x1d\n" +

@@ -2573,14 +2573,14 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06hidden\x18\x03 \x01(\bR\x06hidden\"\x13\n" +
-	"\x11SetHiddenResponse\"\xbb\x01\n" +
+	"\x11SetHiddenResponse\"\xc7\x01\n" +
 	"\x0fSetDraftRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
-	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1b\n" +
-	"\treply_seq\x18\x04 \x01(\x04R\breplySeq\x12/\n" +
-	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityR\bentities\"\x12\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x18\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x03R\x04text\x12\x1b\n" +
+	"\treply_seq\x18\x04 \x01(\x04R\breplySeq\x125\n" +
+	"\bentities\x18\x05 \x03(\v2\x13.kith.v1.TextEntityB\x04\xb8\xb5\x18\x03R\bentities\"\x12\n" +
 	"\x10SetDraftResponse\"s\n" +
 	"\x11MarkUnreadRequest\x12\x1d\n" +
 	"\n" +

@@ -1177,10 +1177,9 @@ const file_actors_feature_directs_directs_proto_rawDesc = "" +
 	"\x14CloseForMinorRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"/\n" +
 	"\x15CloseForMinorResponse\x12\x16\n" +
-	"\x06closed\x18\x01 \x01(\bR\x06closed\"5\n" +
+	"\x06closed\x18\x01 \x01(\bR\x06closed\"7\n" +
 	"\fDirectOpened\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
-	"\x92\xb5\x18\x06\b \x10\x02\x18\x01\"\xe8\x01\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds:\f\x92\xb5\x18\b\b \x10\x02\x18\x01 \x01\"\xe8\x01\n" +
 	"\fDirectAccess\x12\x18\n" +
 	"\ablocked\x18\x01 \x01(\bR\ablocked\x12\x16\n" +
 	"\x03seq\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x03seq\x12'\n" +

@@ -1961,19 +1961,19 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
 	"\x06MEETUP\x10\x03\x12\b\n" +
 	"\x04PAGE\x10\x04\x12\b\n" +
-	"\x04POST\x10\x05\"\xb4\x01\n" +
-	"\x0fDiscoverRequest\x12\x14\n" +
-	"\x05words\x18\x01 \x01(\tR\x05words\x12\x10\n" +
-	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x1a\n" +
-	"\bdistrict\x18\x03 \x01(\tR\bdistrict\x12/\n" +
-	"\x04kind\x18\x04 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12\x16\n" +
-	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x04POST\x10\x05\"\xcc\x01\n" +
+	"\x0fDiscoverRequest\x12\x1a\n" +
+	"\x05words\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x03R\x05words\x12\x16\n" +
+	"\x03tag\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x03tag\x12 \n" +
+	"\bdistrict\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\bdistrict\x12/\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12\x1c\n" +
+	"\x06cursor\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04R\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\"X\n" +
 	"\x10DiscoverResponse\x12,\n" +
 	"\x05found\x18\x01 \x03(\v2\x16.kith.v1.DiscoveryItemR\x05found\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\".\n" +
-	"\x10RecommendRequest\x12\x1a\n" +
-	"\bdistrict\x18\x01 \x01(\tR\bdistrict\"N\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"4\n" +
+	"\x10RecommendRequest\x12 \n" +
+	"\bdistrict\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\bdistrict\"N\n" +
 	"\x11RecommendResponse\x129\n" +
 	"\vrecommended\x18\x01 \x03(\v2\x17.kith.v1.RecommendationR\vrecommended\"\xf8\x01\n" +
 	"\x0eRecommendation\x12*\n" +
@@ -1992,10 +1992,10 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x19DismissRecommendedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x1c\n" +
-	"\x1aDismissRecommendedResponse\"F\n" +
-	"\x14SetListedPageRequest\x12\x12\n" +
-	"\x04tags\x18\x01 \x03(\tR\x04tags\x12\x1a\n" +
-	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"\x17\n" +
+	"\x1aDismissRecommendedResponse\"R\n" +
+	"\x14SetListedPageRequest\x12\x18\n" +
+	"\x04tags\x18\x01 \x03(\tB\x04\xb8\xb5\x18\x01R\x04tags\x12 \n" +
+	"\bdistrict\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\bdistrict\"\x17\n" +
 	"\x15SetListedPageResponse\"\x16\n" +
 	"\x14GetListedPageRequest\"G\n" +
 	"\x15GetListedPageResponse\x12\x12\n" +

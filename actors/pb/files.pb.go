@@ -3849,13 +3849,13 @@ var File_actors_feature_files_files_proto protoreflect.FileDescriptor
 
 const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/files/files.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x8b\x01\n" +
+	" actors/feature/files/files.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x97\x01\n" +
 	"\x10BeginFileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
-	"\x04mime\x18\x04 \x01(\tR\x04mime\x12\x1a\n" +
+	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x02R\x04name\x12\x18\n" +
+	"\x04mime\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04mime\x12\x1a\n" +
 	"\boriginal\x18\x05 \x01(\bR\boriginal\";\n" +
 	"\x11BeginFileResponse\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x14\n" +
@@ -3878,11 +3878,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\x0e2\x16.kith.v1.OwnFile.StateR\x05state\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x04R\x05bytes\x12.\n" +
 	"\x04kind\x18\x06 \x01(\x0e2\x1a.kith.v1.FileMetadata.KindR\x04kind\x12\x12\n" +
-	"\x04mime\x18\a \x01(\tR\x04mime\"D\n" +
+	"\x04mime\x18\a \x01(\tR\x04mime\"J\n" +
 	"\x11DeleteFileRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03ref\x18\x02 \x01(\tR\x03ref\"\x14\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03ref\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x03ref\"\x14\n" +
 	"\x12DeleteFileResponse\"q\n" +
 	"\tFilePlace\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12'\n" +

@@ -2280,17 +2280,17 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12-\n" +
 	"\x04rule\x18\x02 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x125\n" +
-	"\tquestions\x18\x03 \x03(\v2\x17.kith.v1.FriendQuestionR\tquestions\"D\n" +
-	"\x0eFriendQuestion\x12\x1a\n" +
-	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer\"\x18\n" +
-	"\x16SetFriendRulesResponse\"y\n" +
+	"\tquestions\x18\x03 \x03(\v2\x17.kith.v1.FriendQuestionR\tquestions\"P\n" +
+	"\x0eFriendQuestion\x12 \n" +
+	"\bquestion\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\bquestion\x12\x1c\n" +
+	"\x06answer\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x06answer\"\x18\n" +
+	"\x16SetFriendRulesResponse\"\x85\x01\n" +
 	"\x11SendFriendRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\x12\x18\n" +
-	"\aanswers\x18\x04 \x03(\tR\aanswers\"*\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x18\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04text\x12\x1e\n" +
+	"\aanswers\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x01R\aanswers\"*\n" +
 	"\x12SendFriendResponse\x12\x14\n" +
 	"\x05wrong\x18\x01 \x01(\bR\x05wrong\"M\n" +
 	"\x13AcceptFriendRequest\x12\x1d\n" +
@@ -2312,13 +2312,13 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x16\n" +
-	"\x14RemoveFriendResponse\"x\n" +
+	"\x14RemoveFriendResponse\"~\n" +
 	"\x10TagFriendRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x18\n" +
-	"\astarred\x18\x03 \x01(\bR\astarred\x12\x12\n" +
-	"\x04tags\x18\x04 \x03(\tR\x04tags\"\x13\n" +
+	"\astarred\x18\x03 \x01(\bR\astarred\x12\x18\n" +
+	"\x04tags\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x03R\x04tags\"\x13\n" +
 	"\x11TagFriendResponse\"B\n" +
 	"\x12ListFriendsRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +

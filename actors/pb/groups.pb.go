@@ -4193,12 +4193,12 @@ var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\x95\x02\n" +
+	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
-	"\fannouncement\x18\x03 \x01(\tR\fannouncement\x12\x19\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12(\n" +
+	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x19\n" +
 	"\buser_ids\x18\x04 \x03(\tR\auserIds\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bR\rhistoryHidden\x12.\n" +
@@ -4272,13 +4272,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0eInviteResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x02 \x03(\tR\arefused\x12\x18\n" +
-	"\ainvited\x18\x03 \x03(\tR\ainvited\"\x84\x01\n" +
+	"\ainvited\x18\x03 \x03(\tR\ainvited\"\x8a\x01\n" +
 	"\x10InviteAllRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03via\x18\x03 \x01(\x04R\x03via\x12\x16\n" +
-	"\x06cursor\x18\x04 \x01(\tR\x06cursor\"z\n" +
+	"\x03via\x18\x03 \x01(\x04R\x03via\x12\x1c\n" +
+	"\x06cursor\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x06cursor\"z\n" +
 	"\x11InviteAllResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x18\n" +
 	"\arefused\x18\x02 \x03(\tR\arefused\x12\x16\n" +
@@ -4316,12 +4316,12 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x11UninvitedResponse\"0\n" +
 	"\x15InvitationEndsRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x18\n" +
-	"\x16InvitationEndsResponse\"i\n" +
+	"\x16InvitationEndsResponse\"o\n" +
 	"\vJoinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04link\x18\x03 \x01(\tR\x04link\"\x0e\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04link\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\x04link\"\x0e\n" +
 	"\fJoinResponse\"V\n" +
 	"\fLeaveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -4361,13 +4361,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x11\n" +
-	"\x0fSetRoleResponse\"\x8a\x03\n" +
+	"\x0fSetRoleResponse\"\x96\x03\n" +
 	"\x12ChangeGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\x04name\x18\x03 \x01(\tH\x00R\x04name\x88\x01\x01\x12'\n" +
-	"\fannouncement\x18\x04 \x01(\tH\x01R\fannouncement\x88\x01\x01\x126\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1d\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12-\n" +
+	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\fannouncement\x88\x01\x01\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12*\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bH\x02R\rhistoryHidden\x88\x01\x01\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12)\n" +
@@ -4414,36 +4414,28 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fDisbandResponse\"+\n" +
 	"\x13DissolvePageRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\"\x16\n" +
-	"\x14DissolvePageResponse\".\n" +
+	"\x14DissolvePageResponse\"0\n" +
 	"\fGroupCreated\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name:\n" +
-	"\x92\xb5\x18\x06\b0\x10\x02\x18\x01\"3\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name:\f\x92\xb5\x18\b\b0\x10\x02\x18\x01 \x01\"5\n" +
 	"\fMemberJoined\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\n" +
-	"\x92\xb5\x18\x06\b1\x10\x02\x18\x01\"1\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\f\x92\xb5\x18\b\b1\x10\x02\x18\x01 \x01\"3\n" +
 	"\n" +
 	"MemberLeft\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\n" +
-	"\x92\xb5\x18\x06\b2\x10\x02\x18\x01\"4\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\f\x92\xb5\x18\b\b2\x10\x02\x18\x01 \x01\"6\n" +
 	"\rMemberRemoved\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\n" +
-	"\x92\xb5\x18\x06\b3\x10\x02\x18\x01\"U\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\f\x92\xb5\x18\b\b3\x10\x02\x18\x01 \x01\"W\n" +
 	"\vRoleChanged\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
-	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\n" +
-	"\x92\xb5\x18\x06\b4\x10\x02\x18\x01\"\xe1\x01\n" +
+	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\f\x92\xb5\x18\b\b4\x10\x02\x18\x01 \x01\"\xe3\x01\n" +
 	"\fGroupChanged\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
 	"\fannouncement\x18\x02 \x01(\tR\fannouncement\x126\n" +
 	"\vpermissions\x18\x03 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x04 \x01(\bR\rhistoryHidden\x12.\n" +
-	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule:\n" +
-	"\x92\xb5\x18\x06\b5\x10\x02\x18\x01\"\x1c\n" +
-	"\x0eGroupDissolved:\n" +
-	"\x92\xb5\x18\x06\b6\x10\x02\x18\x01\"6\n" +
+	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\"\x1e\n" +
+	"\x0eGroupDissolved:\f\x92\xb5\x18\b\b6\x10\x02\x18\x01 \x01\"8\n" +
 	"\rMembersJoined\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds:\n" +
-	"\x92\xb5\x18\x06\b7\x10\x02\x18\x01\"U\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds:\f\x92\xb5\x18\b\b7\x10\x02\x18\x01 \x01\"U\n" +
 	"\x12InvitationReceived\x123\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x13.kith.v1.InvitationR\n" +

@@ -1425,12 +1425,12 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\x17ShowGuardianCodeRequest\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\"3\n" +
 	"\x18ShowGuardianCodeResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"f\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"r\n" +
 	"\x15AcceptGuardianRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04code\x18\x02 \x01(\tR\x04code\x12\x1a\n" +
-	"\bpurposes\x18\x03 \x03(\tR\bpurposes\"1\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04code\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x04code\x12 \n" +
+	"\bpurposes\x18\x03 \x03(\tB\x04\xb8\xb5\x18\x04R\bpurposes\"1\n" +
 	"\x16AcceptGuardianResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x16\n" +
 	"\x14ListGuardiansRequest\"w\n" +
@@ -1440,12 +1440,12 @@ const file_actors_feature_guardians_guardians_proto_rawDesc = "" +
 	"\fGuardianItem\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\bpurposes\x18\x02 \x03(\tR\bpurposes\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"f\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\"l\n" +
 	"\x10AllowWardRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1a\n" +
-	"\bpurposes\x18\x03 \x03(\tR\bpurposes\"\x13\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12 \n" +
+	"\bpurposes\x18\x03 \x03(\tB\x04\xb8\xb5\x18\x04R\bpurposes\"\x13\n" +
 	"\x11AllowWardResponse\"Q\n" +
 	"\x17WithdrawGuardianRequest\x12\x1d\n" +
 	"\n" +

@@ -421,9 +421,9 @@ var File_actors_feature_nearby_interests_proto protoreflect.FileDescriptor
 
 const file_actors_feature_nearby_interests_proto_rawDesc = "" +
 	"\n" +
-	"%actors/feature/nearby/interests.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\")\n" +
-	"\x13SetInterestsRequest\x12\x12\n" +
-	"\x04tags\x18\x01 \x03(\tR\x04tags\"\x16\n" +
+	"%actors/feature/nearby/interests.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"/\n" +
+	"\x13SetInterestsRequest\x12\x18\n" +
+	"\x04tags\x18\x01 \x03(\tB\x04\xb8\xb5\x18\x01R\x04tags\"\x16\n" +
 	"\x14SetInterestsResponse\"N\n" +
 	"\x15PauseInterestsRequest\x12\x1d\n" +
 	"\n" +

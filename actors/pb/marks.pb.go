@@ -283,11 +283,11 @@ var File_actors_feature_marks_marks_proto protoreflect.FileDescriptor
 
 const file_actors_feature_marks_marks_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/marks/marks.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"d\n" +
+	" actors/feature/marks/marks.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"j\n" +
 	"\x0eSetMarkRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
-	"\x04mark\x18\x02 \x01(\x0e2\r.kith.v1.MarkR\x04mark\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"8\n" +
+	"\x04mark\x18\x02 \x01(\x0e2\r.kith.v1.MarkR\x04mark\x12\x1c\n" +
+	"\x06reason\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"8\n" +
 	"\x0fSetMarkResponse\x12%\n" +
 	"\x06before\x18\x01 \x01(\x0e2\r.kith.v1.MarkR\x06before\"\x1a\n" +
 	"\vMarkChanged:\v\x92\xb5\x18\a\b\x98\x03\x10\x02\x18\x01\"\x97\x01\n" +

@@ -2731,22 +2731,22 @@ var File_actors_feature_groups_moderation_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/groups/moderation.proto\x12\akith.v1\x1a\x1factors/conversation/audit.proto\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xcf\x01\n" +
+	"&actors/feature/groups/moderation.proto\x12\akith.v1\x1a\x1factors/conversation/audit.proto\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xd5\x01\n" +
 	"\x17CreateCustomRoleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12+\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12+\n" +
 	"\x06allows\x18\x04 \x03(\x0e2\x13.kith.v1.Right.KindR\x06allows\x12+\n" +
 	"\x06denies\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\"3\n" +
 	"\x18CreateCustomRoleResponse\x12\x17\n" +
-	"\arole_id\x18\x01 \x01(\rR\x06roleId\"\xe8\x01\n" +
+	"\arole_id\x18\x01 \x01(\rR\x06roleId\"\xee\x01\n" +
 	"\x17ChangeCustomRoleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\arole_id\x18\x03 \x01(\rR\x06roleId\x12\x12\n" +
-	"\x04name\x18\x04 \x01(\tR\x04name\x12+\n" +
+	"\arole_id\x18\x03 \x01(\rR\x06roleId\x12\x18\n" +
+	"\x04name\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12+\n" +
 	"\x06allows\x18\x05 \x03(\x0e2\x13.kith.v1.Right.KindR\x06allows\x12+\n" +
 	"\x06denies\x18\x06 \x03(\x0e2\x13.kith.v1.Right.KindR\x06denies\"\x1a\n" +
 	"\x18ChangeCustomRoleResponse\"z\n" +
@@ -2763,13 +2763,13 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x12\n" +
 	"\x04give\x18\x04 \x03(\rR\x04give\x12\x12\n" +
 	"\x04take\x18\x05 \x03(\rR\x04take\"\x15\n" +
-	"\x13AssignRolesResponse\"\x8e\x01\n" +
+	"\x13AssignRolesResponse\"\x94\x01\n" +
 	"\x15SetMemberTitleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05title\x18\x04 \x01(\tR\x05title\"\x18\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x1a\n" +
+	"\x05title\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01R\x05title\"\x18\n" +
 	"\x16SetMemberTitleResponse\"\xbb\x01\n" +
 	"\x15RestrictMemberRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -2781,10 +2781,10 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x16RestrictMemberResponse\")\n" +
 	"\x13SanctionEndsRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x16\n" +
-	"\x14SanctionEndsResponse\"9\n" +
-	"\x0fMemberAttribute\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xb7\x01\n" +
+	"\x14SanctionEndsResponse\"E\n" +
+	"\x0fMemberAttribute\x12\x16\n" +
+	"\x03key\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\x03key\x12\x1a\n" +
+	"\x05value\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x05value\"\xb7\x01\n" +
 	"\x1aSetMemberAttributesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -2793,13 +2793,13 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\n" +
 	"attributes\x18\x04 \x03(\v2\x18.kith.v1.MemberAttributeR\n" +
 	"attributes\"\x1d\n" +
-	"\x1bSetMemberAttributesResponse\"\x82\x01\n" +
+	"\x1bSetMemberAttributesResponse\"\x8e\x01\n" +
 	"\x10AskToJoinRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04link\x18\x04 \x01(\tR\x04link\"\x13\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04text\x12\x18\n" +
+	"\x04link\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\x04link\"\x13\n" +
 	"\x11AskToJoinResponse\"d\n" +
 	"\x1aWithdrawJoinRequestRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -2834,12 +2834,12 @@ const file_actors_feature_groups_moderation_proto_rawDesc = "" +
 	"\x05until\x18\x03 \x01(\x03R\x05until\"\x19\n" +
 	"\x17NoteJoinRequestResponse\"\x18\n" +
 	"\x16EndJoinRequestsRequest\"\x19\n" +
-	"\x17EndJoinRequestsResponse\"\xcd\x01\n" +
+	"\x17EndJoinRequestsResponse\"\xd3\x01\n" +
 	"\x17CreateInviteLinkRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x19\n" +
 	"\bmax_uses\x18\x05 \x01(\rR\amaxUses\x12%\n" +
 	"\x0eneeds_approval\x18\x06 \x01(\bR\rneedsApproval\"G\n" +

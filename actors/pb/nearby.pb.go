@@ -1170,15 +1170,15 @@ var File_actors_feature_nearby_nearby_proto protoreflect.FileDescriptor
 
 const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/nearby/nearby.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"A\n" +
-	"\x11ShowNearbyRequest\x12\x12\n" +
-	"\x04cell\x18\x01 \x01(\tR\x04cell\x12\x18\n" +
+	"\"actors/feature/nearby/nearby.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"G\n" +
+	"\x11ShowNearbyRequest\x12\x18\n" +
+	"\x04cell\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\x04cell\x12\x18\n" +
 	"\aminutes\x18\x02 \x01(\rR\aminutes\">\n" +
 	"\x12ShowNearbyResponse\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\tR\x04area\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\"'\n" +
-	"\x11MoveNearbyRequest\x12\x12\n" +
-	"\x04cell\x18\x01 \x01(\tR\x04cell\"<\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"-\n" +
+	"\x11MoveNearbyRequest\x12\x18\n" +
+	"\x04cell\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\x04cell\"<\n" +
 	"\x12MoveNearbyResponse\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\tR\x04area\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\"2\n" +

@@ -15,6 +15,12 @@ func (m *EventType) MarshalToSizedBufferVT(b []byte) (int, error) { return Proto
 func (m *EventType) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *EventType) CloneVT() *EventType                          { return ProtoClone(m).(*EventType) }
 
+func (m *TextField) SizeVT() int                                  { return ProtoSize(m) }
+func (m *TextField) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *TextField) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *TextField) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *TextField) CloneVT() *TextField                          { return ProtoClone(m).(*TextField) }
+
 func (m *Table) SizeVT() int                                  { return ProtoSize(m) }
 func (m *Table) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *Table) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

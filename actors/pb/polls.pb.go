@@ -1264,23 +1264,23 @@ var File_actors_feature_polls_polls_proto protoreflect.FileDescriptor
 
 const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xe8\x02\n" +
+	" actors/feature/polls/polls.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xf4\x02\n" +
 	"\x11CreatePollRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1a\n" +
-	"\bquestion\x18\x03 \x01(\tR\bquestion\x12\x18\n" +
-	"\aoptions\x18\x04 \x03(\tR\aoptions\x12\x1c\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12 \n" +
+	"\bquestion\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x02R\bquestion\x12\x1e\n" +
+	"\aoptions\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x02R\aoptions\x12\x1c\n" +
 	"\tanonymous\x18\x05 \x01(\bR\tanonymous\x12\x1a\n" +
 	"\bmultiple\x18\x06 \x01(\bR\bmultiple\x12%\n" +
 	"\x04quiz\x18\a \x01(\v2\x11.kith.v1.PollQuizR\x04quiz\x12\x18\n" +
 	"\aseconds\x18\b \x01(\rR\aseconds\x12*\n" +
 	"\areaders\x18\t \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
 	"\x13auto_delete_seconds\x18\n" +
-	" \x01(\rR\x11autoDeleteSeconds\"D\n" +
+	" \x01(\rR\x11autoDeleteSeconds\"J\n" +
 	"\bPollQuiz\x12\x16\n" +
-	"\x06option\x18\x01 \x01(\rR\x06option\x12 \n" +
-	"\vexplanation\x18\x02 \x01(\tR\vexplanation\"6\n" +
+	"\x06option\x18\x01 \x01(\rR\x06option\x12&\n" +
+	"\vexplanation\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\vexplanation\"6\n" +
 	"\x12CreatePollResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\"\x85\x01\n" +

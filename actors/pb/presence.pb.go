@@ -286,11 +286,11 @@ const file_actors_feature_presence_presence_proto_rawDesc = "" +
 	"&actors/feature/presence/presence.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"0\n" +
 	"\x16PresenceChangedRequest\x12\x16\n" +
 	"\x06online\x18\x01 \x01(\bR\x06online\"\x19\n" +
-	"\x17PresenceChangedResponse\"I\n" +
+	"\x17PresenceChangedResponse\"O\n" +
 	"\x10SetStatusRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
-	"\x06status\x18\x02 \x01(\tR\x06status\"\x13\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1c\n" +
+	"\x06status\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x06status\"\x13\n" +
 	"\x11SetStatusResponse\"\x1c\n" +
 	"\rStatusChanged:\v\x92\xb5\x18\a\b\xa4\x01\x10\x02\x18\x01\"w\n" +
 	"\bLastSeen\x12\x0e\n" +

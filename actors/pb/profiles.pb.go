@@ -953,17 +953,17 @@ var File_actors_feature_profiles_profiles_proto protoreflect.FileDescriptor
 
 const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xc0\x02\n" +
+	"&actors/feature/profiles/profiles.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x1aactors/user/security.proto\"\xe4\x02\n" +
 	"\x14ChangeProfileRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12(\n" +
 	"\n" +
-	"first_name\x18\x02 \x01(\tH\x00R\tfirstName\x88\x01\x01\x12 \n" +
-	"\tlast_name\x18\x03 \x01(\tH\x01R\blastName\x88\x01\x01\x12\x15\n" +
-	"\x03bio\x18\x04 \x01(\tH\x02R\x03bio\x88\x01\x01\x12\x1b\n" +
-	"\x06avatar\x18\x05 \x01(\tH\x03R\x06avatar\x88\x01\x01\x12\x1b\n" +
-	"\x06gender\x18\x06 \x01(\tH\x04R\x06gender\x88\x01\x01\x12&\n" +
-	"\fphone_number\x18\a \x01(\tH\x05R\vphoneNumber\x88\x01\x01B\r\n" +
+	"first_name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\tfirstName\x88\x01\x01\x12&\n" +
+	"\tlast_name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\blastName\x88\x01\x01\x12\x1b\n" +
+	"\x03bio\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x02R\x03bio\x88\x01\x01\x12!\n" +
+	"\x06avatar\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04H\x03R\x06avatar\x88\x01\x01\x12!\n" +
+	"\x06gender\x18\x06 \x01(\tB\x04\xb8\xb5\x18\x01H\x04R\x06gender\x88\x01\x01\x12,\n" +
+	"\fphone_number\x18\a \x01(\tB\x04\xb8\xb5\x18\x04H\x05R\vphoneNumber\x88\x01\x01B\r\n" +
 	"\v_first_nameB\f\n" +
 	"\n" +
 	"_last_nameB\x06\n" +
@@ -971,23 +971,23 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\a_avatarB\t\n" +
 	"\a_genderB\x0f\n" +
 	"\r_phone_number\"\x17\n" +
-	"\x15ChangeProfileResponse\"M\n" +
-	"\x10ClaimNameRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\x12\x1d\n" +
+	"\x15ChangeProfileResponse\"S\n" +
+	"\x10ClaimNameRequest\x12 \n" +
+	"\busername\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\busername\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x13\n" +
-	"\x11ClaimNameResponse\"L\n" +
-	"\x0fDropNameRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\x12\x1d\n" +
+	"\x11ClaimNameResponse\"R\n" +
+	"\x0fDropNameRequest\x12 \n" +
+	"\busername\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\busername\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x12\n" +
 	"\x10DropNameResponse\"-\n" +
 	"\x0fFindNameRequest\x12\x1a\n" +
 	"\busername\x18\x01 \x01(\tR\busername\"+\n" +
 	"\x10FindNameResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"b\n" +
-	"\x13SignUpByNameRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\x12/\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"h\n" +
+	"\x13SignUpByNameRequest\x12 \n" +
+	"\busername\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\busername\x12/\n" +
 	"\bpassword\x18\x02 \x01(\v2\x13.kith.v1.CredentialR\bpassword\"\x16\n" +
 	"\x14SignUpByNameResponse\"0\n" +
 	"\x12NameClaimedRequest\x12\x1a\n" +

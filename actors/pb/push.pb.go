@@ -3444,20 +3444,20 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x01(\v2\x15.kith.v1.PushSettingsR\bsettings\x12=\n" +
 	"\n" +
 	"registered\x18\x04 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\n" +
-	"registered\"d\n" +
+	"registered\"j\n" +
 	"\x13RegisterPushRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12.\n" +
-	"\aaddress\x18\x02 \x01(\v2\x14.kith.v1.PushAddressR\aaddress\"\x16\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x124\n" +
+	"\aaddress\x18\x02 \x01(\v2\x14.kith.v1.PushAddressB\x04\xb8\xb5\x18\x03R\aaddress\"\x16\n" +
 	"\x14RegisterPushResponse\"6\n" +
 	"\x15UnregisterPushRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x18\n" +
-	"\x16UnregisterPushResponse\"j\n" +
+	"\x16UnregisterPushResponse\"p\n" +
 	"\x16SetPushSettingsRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x121\n" +
-	"\bsettings\x18\x02 \x01(\v2\x15.kith.v1.PushSettingsR\bsettings\"\x19\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x127\n" +
+	"\bsettings\x18\x02 \x01(\v2\x15.kith.v1.PushSettingsB\x04\xb8\xb5\x18\x03R\bsettings\"\x19\n" +
 	"\x17SetPushSettingsResponse\"6\n" +
 	"\x14SetForegroundRequest\x12\x1e\n" +
 	"\n" +

@@ -823,13 +823,13 @@ var File_actors_feature_reactions_reactions_proto protoreflect.FileDescriptor
 
 const file_actors_feature_reactions_reactions_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"~\n" +
+	"(actors/feature/reactions/reactions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x84\x01\n" +
 	"\fReactRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05emoji\x18\x04 \x03(\tR\x05emoji\"!\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1a\n" +
+	"\x05emoji\x18\x04 \x03(\tB\x04\xb8\xb5\x18\x06R\x05emoji\"!\n" +
 	"\rReactResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"S\n" +
 	"\x14ListReactionsRequest\x12'\n" +

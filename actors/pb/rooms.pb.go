@@ -2428,12 +2428,12 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
 	"\fannouncement\x18\x03 \x01(\tR\fannouncement\x12\x14\n" +
 	"\x05seats\x18\x04 \x01(\rR\x05seats\x12\x1b\n" +
-	"\tmuted_all\x18\x05 \x01(\bR\bmutedAll\"\x80\x01\n" +
+	"\tmuted_all\x18\x05 \x01(\bR\bmutedAll\"\x8c\x01\n" +
 	"\x11CreateRoomRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
-	"\fannouncement\x18\x03 \x01(\tR\fannouncement\x12\x14\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12(\n" +
+	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x14\n" +
 	"\x05seats\x18\x04 \x01(\rR\x05seats\"=\n" +
 	"\x12CreateRoomResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"9\n" +
@@ -2444,13 +2444,13 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x06people\x18\x02 \x01(\rR\x06people\x120\n" +
 	"\x06status\x18\x03 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\x06status\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x122\n" +
-	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\"\x8c\x02\n" +
+	"\aoffered\x18\x05 \x01(\x0e2\x18.kith.v1.RoomStatus.KindR\aoffered\"\x98\x02\n" +
 	"\x11ChangeRoomRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
-	"\x04name\x18\x03 \x01(\tH\x00R\x04name\x88\x01\x01\x12'\n" +
-	"\fannouncement\x18\x04 \x01(\tH\x01R\fannouncement\x88\x01\x01\x12\x19\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1d\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12-\n" +
+	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\fannouncement\x88\x01\x01\x12\x19\n" +
 	"\x05seats\x18\x05 \x01(\rH\x02R\x05seats\x88\x01\x01\x12 \n" +
 	"\tmuted_all\x18\x06 \x01(\bH\x03R\bmutedAll\x88\x01\x01B\a\n" +
 	"\x05_nameB\x0f\n" +
@@ -2469,10 +2469,10 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"Z\n" +
 	"\x10OwnRoomsResponse\x12.\n" +
 	"\x05rooms\x18\x01 \x03(\v2\x18.kith.v1.GetRoomResponseR\x05rooms\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xe2\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\xe8\x01\n" +
 	"\x11SendToRoomRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
-	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12?\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x120\n" +
+	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12?\n" +
 	"\bpriority\x18\x03 \x01(\x0e2#.kith.v1.SendToRoomRequest.PriorityR\bpriority\"7\n" +
 	"\bPriority\x12\x18\n" +
 	"\x14PRIORITY_UNSPECIFIED\x10\x00\x12\a\n" +
@@ -2507,13 +2507,13 @@ const file_actors_feature_rooms_rooms_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"[\n" +
 	"\x14RoomStatusesResponse\x12+\n" +
 	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.RoomStatusR\x06people\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x89\x01\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x95\x01\n" +
 	"\x17SetRoomAttributeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x04 \x01(\tR\x05value\"\x1a\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x16\n" +
+	"\x03key\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x03key\x12\x1a\n" +
+	"\x05value\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01R\x05value\"\x1a\n" +
 	"\x18SetRoomAttributeResponse\"X\n" +
 	"\x15RoomAttributesRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +

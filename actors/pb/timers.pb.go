@@ -1640,22 +1640,22 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x12AutoDeleteResponse\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"\x0f\n" +
 	"\rExpireRequest\"\x10\n" +
-	"\x0eExpireResponse\"\xbb\x01\n" +
+	"\x0eExpireResponse\"\xc1\x01\n" +
 	"\x0fScheduleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12*\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x01R\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\"\"\n" +
 	"\x10ScheduleResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\xbe\x01\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\xc4\x01\n" +
 	"\x16ChangeScheduledRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x0e\n" +
-	"\x02id\x18\x03 \x01(\x04R\x02id\x12*\n" +
-	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\x04R\x02id\x120\n" +
+	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x01R\acontent\x12\x0e\n" +
 	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x10\n" +
 	"\x03now\x18\x06 \x01(\bR\x03now\"\x19\n" +
 	"\x17ChangeScheduledResponse\"p\n" +

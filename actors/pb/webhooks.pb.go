@@ -309,10 +309,11 @@ func (x *WebhookSetting) GetReaders() Readers_Kind {
 
 type CheckMessageRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Zero for text outside a conversation, such as a profile.
 	Content        *Content               `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"` // The seq of the edited message, or zero for a new message.
 	Setting        *WebhookSetting        `protobuf:"bytes,4,opt,name=setting,proto3" json:"setting,omitempty"`
+	Method         string                 `protobuf:"bytes,5,opt,name=method,proto3" json:"method,omitempty"` // The command whose SHARED text is checked. Empty for a sent or edited message.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -373,6 +374,13 @@ func (x *CheckMessageRequest) GetSetting() *WebhookSetting {
 		return x.Setting
 	}
 	return nil
+}
+
+func (x *CheckMessageRequest) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
 }
 
 type CheckMessageResponse struct {
@@ -460,12 +468,13 @@ const file_actors_feature_webhooks_webhooks_proto_rawDesc = "" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x1b\n" +
 	"\tparent_id\x18\x02 \x01(\x04R\bparentId\x12\x12\n" +
 	"\x04post\x18\x03 \x01(\x04R\x04post\x12/\n" +
-	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xaf\x01\n" +
+	"\areaders\x18\x04 \x01(\x0e2\x15.kith.v1.Readers.KindR\areaders\"\xc7\x01\n" +
 	"\x13CheckMessageRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x121\n" +
-	"\asetting\x18\x04 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\"\\\n" +
+	"\asetting\x18\x04 \x01(\v2\x17.kith.v1.WebhookSettingR\asetting\x12\x16\n" +
+	"\x06method\x18\x05 \x01(\tR\x06method\"\\\n" +
 	"\x14CheckMessageResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\bR\arefused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +

@@ -4,11 +4,16 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"kith"
 	"kith/internal/server"
@@ -96,6 +101,54 @@ func serve(t *testing.T, dir, version string, set ...string) (s process) {
 		}
 	}
 	return s
+}
+
+// The options in todos.proto are all that the feature needs for webhooks.
+func TestCustomFeature_ReachesWebhook(t *testing.T) {
+	bodies := make(chan string, 100) // More than the test causes.
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // A truncated body fails the test below.
+		bodies <- string(body)
+		fmt.Fprintf(w, `{"refused": %t}`, bytes.Contains(body, []byte("spam")))
+	}))
+	defer endpoint.Close()
+	const hook = "tenants.demo.webhook."
+	dir := t.TempDir()
+	s := serve(t, dir, current, hook+"url="+endpoint.URL, hook+"secret=whsec_"+strings.Repeat("abcd", 11), hook+"check=refuse",
+		hook+"insecure_http=true", hook+"insecure_private_addresses=true")
+	defer s.stop()
+	deadline := time.Now().Add(time.Minute)
+	call := func(method, request, want string) string {
+		t.Helper()
+		for {
+			cmd := program(t, dir, "call", method, request, "--as", "ann", "--addr", s.HTTP, "--json")
+			cmd.Stderr = nil
+			out, err := cmd.CombinedOutput()
+			if bytes.Contains(out, []byte(want)) {
+				return string(out)
+			}
+			if !bytes.Contains(out, []byte("message_check_unavailable")) || time.Now().After(deadline) { // A check can time out on a slow machine.
+				t.Fatalf("%s = %s (%v), want %s", method, out, err, want)
+			}
+		}
+	}
+	call("Profiles.Change", `{"bio":"spam"}`, "message_rejected")
+	here := regexp.MustCompile(`"conversation_id": ?\d+`).FindString(call("Groups.Create", `{"name":"Home"}`, "conversation_id"))
+	call("Todos.Add", `{`+here+`,"text":"spam"}`, "message_rejected")
+	call("Todos.Add", `{`+here+`,"text":"sweep"}`, `"seq"`)
+	for _, want := range []string{
+		`{"tenant":"demo","user_id":"ann","method":"Profiles.Change","content":{"text":{"text":"spam"}}}`,
+		`"method":"Todos.Add","in":{"type":"GROUP"},"content":{"text":{"text":"sweep"}}`,
+		`"type":"todo.added"`,
+	} {
+		for body := ""; !strings.Contains(body, want); {
+			select {
+			case body = <-bodies:
+			case <-time.After(time.Minute):
+				t.Fatalf("the webhook did not receive %s", want)
+			}
+		}
+	}
 }
 
 // An additional feature is available everywhere where Kith's own features are.

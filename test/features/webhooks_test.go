@@ -33,6 +33,8 @@ func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 	for _, row := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(string(guide), -1) {
 		listed = append(listed, regexp.MustCompile(`[a-z]+\.[a-z]+`).FindAllString(row, -1)...)
 	}
+	slices.Sort(sent)
+	slices.Sort(listed)
 	if !slices.Equal(sent, listed) {
 		t.Errorf("webhooks send %q, and the guide says %q", sent, listed)
 	}

@@ -193,7 +193,7 @@ func caption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) (*pb.CaptionAlbumIt
 	if err := cmp.Or(conversation.RequireNotDenied(tx, me, pb.Right_SEND), validateCaption(req.Caption), conversation.RequireContent(tx, words)); err != nil {
 		return nil, err
 	}
-	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" { // The tenant's content check skips invalid text.
+	if err := conversation.ValidateContent(tx, words); err != nil && req.Caption != "" {
 		return nil, err
 	}
 	if entry.Caption != req.Caption {

@@ -1,5 +1,6 @@
-// Package webhooks selects the conversation and account events for a tenant's webhook, and lets the
-// webhook check messages before they are accepted. internal/service/webhooks sends the requests.
+// Package webhooks reads events for a tenant's webhook, and lets the webhook check user-written text
+// before it is accepted. Features declare both in their .proto files, with webhook: true on an event and
+// the (user_text) option on a field. internal/service/webhooks sends the requests.
 //
 // An event is read at delivery time, so erased data is never sent from a queue. An edited message
 // is delivered with its current content, a revoked one as revoked, and a deleted event not at all.
@@ -24,28 +25,19 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 	entity.After(checkSent),
 	entity.After(checkEdited),
 	entity.After(checkRoomMessage),
-	entity.Before(checkScheduled),
-	entity.Before(checkRescheduled),
-	entity.Before(checkExplanation),
-	entity.Before(checkAddress),
-	entity.Before(checkNewAddress),
-	entity.Before(checkAdded),
-	entity.Before(checkCaption),
+	entity.AfterCommands(textCheckFor),
 	entity.Query(show),
 	entity.Query(showAccount),
 	entity.Query(showReport),
-	entity.ConsumedBy(entity.Consumer{Name: "webhooks", Events: []proto.Message{
-		&pb.MessageSent{}, &pb.MessageEdited{}, &pb.MessageRevoked{}, &pb.MessagesExpired{},
-		&pb.DirectOpened{},
-		&pb.GroupCreated{}, &pb.GroupChanged{}, &pb.GroupDissolved{},
-		&pb.ChannelCreated{}, &pb.ChannelChanged{},
-		&pb.TribeFounded{}, &pb.TribeChanged{}, &pb.TribeDissolving{}, &pb.TribeRestored{},
-		&pb.PostChanged{}, &pb.MeetupChanged{}, &pb.AlbumChanged{},
-		&pb.MemberJoined{}, &pb.MembersJoined{}, &pb.MemberLeft{}, &pb.MemberRemoved{}, &pb.RoleChanged{},
-		&pb.AccountIdle{}, &pb.AccountErased{},
-		&pb.ReportEscalated{},
-	}}),
+	entity.ConsumedBy(entity.Consumer{Name: "webhooks", Selects: isDelivered}),
 }}
+
+// isDelivered reports whether an event is declared with webhook: true.
+func isDelivered(event proto.Message) bool { return optionsOf(event).GetWebhook() }
+
+func optionsOf(event proto.Message) *pb.EventType {
+	return proto.GetExtension(event.ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType)
+}
 
 // show returns a conversation event with the tenant's unrestricted read access.
 func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, error) {
@@ -108,17 +100,16 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 	account, _ := user.Accounts.Get(v)
 	switch {
 	case account.GetErasedAt() == 0:
-		if e := v.Event(req.Seq); e == nil || e.Type.Name != "AccountIdle" { // Seqs start over when a user ID is reused.
+		if e := v.Event(req.Seq); e == nil || !isDelivered(e.Body) { // Seqs start over when a user ID is reused.
 			break
 		}
 		resp := logged(v, req.Seq, entity.FullScope)
 		resp.UserId = account.GetUserId()
 		return resp, nil
 	case account.ErasedSeq == req.Seq && account.ErasedId != "":
-		erased := (&pb.AccountErased{}).ProtoReflect().Descriptor()
-		number := proto.GetExtension(erased.Options(), pb.E_Event).(*pb.EventType).Number
+		number := optionsOf(&pb.AccountErased{}).Number
 		return &pb.ShowWebhookResponse{
-			Type: eventTypeName(string(erased.Name())), UserId: account.ErasedId, Event: &pb.Event{Type: number, Seq: req.Seq, At: account.ErasedAt},
+			Type: eventTypeName("AccountErased"), UserId: account.ErasedId, Event: &pb.Event{Type: number, Seq: req.Seq, At: account.ErasedAt},
 		}, nil
 	}
 	return &pb.ShowWebhookResponse{}, nil

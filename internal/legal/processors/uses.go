@@ -13,7 +13,7 @@ var (
 	where        = Field{"conversation", "Chat and message IDs"}
 	events       = Field{"events", "Messages and their senders, members joining and leaving, and changes to groups and accounts"}
 	hidden       = Field{"hidden_from", "Which recipient a direct message is hidden from"}
-	draft        = Field{"draft", "Your messages, before they’re delivered"}
+	draft        = Field{"draft", "Your messages, profile and other text you share, before others see them"}
 	text         = Field{"text", "The message text"}
 	language     = Field{"language", "The language to translate into"}
 	reviewed     = Field{"text", "Your questions to assistants, their answers, and text that an AI model translates for you"}
@@ -51,8 +51,8 @@ var (
 
 	Webhook = declare("The operator's app", "Receives activity from all chats.",
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})
-	Checker = declare("Message screening", "Checks each message before delivery and can reject it.",
-		key{"content", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
+	Checker = declare("Message screening", "Checks messages and other shared text before delivery and can reject them.",
+		key{"content", draft}, key{"method", draft}, key{"user_id", account}, key{"conversation_id", where}, key{"seq", where}, key{"in", where}, key{"tenant", impersonal})
 
 	Scanner = declare("File scanning", "Scans each file before others can download it.",
 		key{"url", file}, key{"ref", file}, key{"name", fileFacts}, key{"mime", fileFacts}, key{"bytes", fileFacts}, key{"user_id", account}, key{"tenant", impersonal})

@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -152,7 +153,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	if err != nil {
 		return nil, unreadable, fmt.Errorf("encode the message: %w", err)
 	}
-	leaves := checkData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, contextOf(req.Setting), content}
+	leaves := checkData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, req.Method, contextOf(req.Setting), content}
 	if err := processors.Checker.Admit(leaves); err != nil {
 		return nil, unreadable, err
 	}
@@ -161,7 +162,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 		return nil, unreadable, fmt.Errorf("encode the check: %w", err)
 	}
 	var answer bytes.Buffer
-	id := fmt.Sprintf("chk_%d_%s", req.ConversationId, strconv.FormatInt(now.UnixNano(), 36))
+	id := fmt.Sprintf("chk_%d_%s", cmp.Or(req.ConversationId, q.Caller.Number), strconv.FormatInt(now.UnixNano(), 36))
 	how, status, err := e.post(ctx, id, body, &answer)
 	switch status { // Treat these as rejections, or a sender could bypass the check by triggering a firewall rule.
 	case http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
@@ -186,9 +187,10 @@ type checkRequest struct {
 
 type checkData struct {
 	Tenant         string          `json:"tenant"`
-	ConversationID uint64          `json:"conversation_id"`
+	ConversationID uint64          `json:"conversation_id,omitempty"`
 	UserID         string          `json:"user_id"`
-	Seq            uint64          `json:"seq,omitempty"` // set when an existing message is edited
+	Seq            uint64          `json:"seq,omitempty"`    // set when an existing message is edited
+	Method         string          `json:"method,omitempty"` // set unless a message is sent or edited
 	In             *messageContext `json:"in,omitempty"`
 	Content        json.RawMessage `json:"content"`
 }

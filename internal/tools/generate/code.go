@@ -29,6 +29,8 @@ var (
 
 	// definitions is the key in codeIndex.parts under which calls to entity.Define are stored.
 	definitions = "definitions"
+	// commandHooks is the key for calls to entity.AfterCommands, which can apply to any command.
+	commandHooks = "command hooks"
 )
 
 // codeIndex holds the type-checked Go code of all features.
@@ -222,6 +224,8 @@ func (c *codeIndex) part(pkg *packages.Package, call *ast.CallExpr) {
 			on := goType(f.Params().At(1).Type())
 			c.parts[on] = append(c.parts[on], fragment{call.Args[0], pkg})
 		}
+	case "AfterCommands":
+		c.parts[commandHooks] = append(c.parts[commandHooks], fragment{call.Args[0], pkg})
 	case "Define", "": // "" covers wrappers of Define, such as conversation.Content.
 		c.parts[definitions] = append(c.parts[definitions], fragment{call, pkg})
 	}

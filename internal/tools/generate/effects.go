@@ -89,6 +89,9 @@ type effectSite struct {
 func (c *codeIndex) walkFrom(request, server string, own bool) *walker {
 	w := &walker{c, server, own, map[visit]bool{}, map[effectSite]bool{}, map[effectSite]bool{}, set{}}
 	w.run(request)
+	if !own {
+		w.run(commandHooks)
+	}
 	return w
 }
 

@@ -501,13 +501,13 @@ var File_docs_example_todos_todospb_todos_proto protoreflect.FileDescriptor
 
 const file_docs_example_todos_todospb_todos_proto_rawDesc = "" +
 	"\n" +
-	"&docs/example/todos/todospb/todos.proto\x12\rexample.todos\x1a\x17actors/pb/options.proto\"h\n" +
+	"&docs/example/todos/todospb/todos.proto\x12\rexample.todos\x1a\x17actors/pb/options.proto\"n\n" +
 	"\n" +
 	"AddRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x1f\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\x04text\"\x1f\n" +
 	"\vAddResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"i\n" +
 	"\rFinishRequest\x12'\n" +
@@ -522,10 +522,12 @@ const file_docs_example_todos_todospb_todos_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2\x13.example.todos.ItemR\x05items\",\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\x19\n" +
-	"\tTodoAdded:\f\x92\xb5\x18\b\b\x80\x80\x01\x10\x02\x18\x01\".\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\x1b\n" +
+	"\tTodoAdded:\x0e\x92\xb5\x18\n" +
+	"\b\x80\x80\x01\x10\x02\x18\x01 \x01\"0\n" +
 	"\fTodoFinished\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x81\x80\x01\x10\x02\x18\x01\"\x7f\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\x0e\x92\xb5\x18\n" +
+	"\b\x81\x80\x01\x10\x02\x18\x01 \x01\"\x7f\n" +
 	"\x04Todo\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\rR\x06member:K\x9a\xb5\x18G\b\x80\x80\x01\x1a\x16to show the to-do list*\x18conversations/<id>/todos0\x03@\x01J\x01\x01X\x01j\x06member2\xa1\x02\n" +
