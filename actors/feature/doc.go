@@ -298,7 +298,7 @@
 // # HTTP routes
 //
 // Every public method is served over HTTP automatically. For any other endpoint, give your service
-// a Mount method, and register the service in internal/server:
+// a Mount method, and list it in internal/server/services.go:
 //
 //	func (s *Service) Mount(h *httpapi.Server) error {
 //		return h.Mount(httpapi.Route{
