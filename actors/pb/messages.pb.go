@@ -3975,12 +3975,12 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x83\x02\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x89\x02\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x02 \x01(\tR\trequestId\x12*\n" +
-	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
+	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
 	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
 	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\"\xbb\x01\n" +
@@ -4050,21 +4050,21 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\x04R\x04user\"\x19\n" +
-	"\x17EraseCopiesPageResponse\"\x93\x01\n" +
+	"\x17EraseCopiesPageResponse\"\x99\x01\n" +
 	"\vEditRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12*\n" +
-	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentR\acontent\" \n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x120\n" +
+	"\acontent\x18\x04 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\" \n" +
 	"\fEditResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x81\x01\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x87\x01\n" +
 	"\rRevokeRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\"\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x1c\n" +
+	"\x06reason\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"\"\n" +
 	"\x0eRevokeResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x16\n" +
 	"\x14MessageLimitsRequest\"\x8f\x02\n" +
@@ -4195,7 +4195,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xa6\x04\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xa8\x04\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -4211,8 +4211,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy\x12\x16\n" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
-	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\n" +
-	"\x92\xb5\x18\x06\b\x10\x10\x01\x18\x01\"\xc3\x03\n" +
+	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\xc3\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -4254,18 +4253,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:M\x9a\xb5\x18I\b\x1e\x1a<to trace a repeatedly forwarded message back to the original0\x03@\x01J\x01\x01X\x02\"\x97\x01\n" +
 	"\x0fForwardingEnded\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:V\x9a\xb5\x18R\b\x1f\x1aHto prevent forwarding of messages that their author can no longer delete0\x03@\x01X\x01\"f\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough:V\x9a\xb5\x18R\b\x1f\x1aHto prevent forwarding of messages that their author can no longer delete0\x03@\x01X\x01\"h\n" +
 	"\rMessageEdited\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x127\n" +
-	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\n" +
-	"\x92\xb5\x18\x06\b\x11\x10\x02\x18\x01\".\n" +
+	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\f\x92\xb5\x18\b\b\x11\x10\x02\x18\x01 \x01\"0\n" +
 	"\x0eMessageRevoked\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\n" +
-	"\x92\xb5\x18\x06\b\x12\x10\x02\x18\x01\"K\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"M\n" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:\n" +
-	"\x92\xb5\x18\x06\b\x13\x10\x02\x18\x012\xb6\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xb6\n" +
 	"\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +

@@ -255,6 +255,75 @@ func (Op_Scope) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
 }
 
+type TextField_Use int32
+
+const (
+	TextField_USE_UNSPECIFIED TextField_Use = 0
+	// Other users can read the text. It is checked after the handler succeeds, and a rejection discards
+	// the command's changes. If in doubt, use this.
+	TextField_SHARED TextField_Use = 1
+	// Others read the text only in a message, which is checked when it is sent or edited.
+	TextField_IN_MESSAGE TextField_Use = 2
+	// No other user can read the text, such as a draft. It is not checked.
+	TextField_PRIVATE TextField_Use = 3
+	// The value is not displayed as free text: a date, a code, a cursor or a file ref. It is not checked.
+	TextField_STRUCTURED TextField_Use = 4
+	// An abuse report or a moderator's reason. It is not checked, because it may quote the abuse, and
+	// moderation must work while the webhook is down.
+	TextField_MODERATION TextField_Use = 5
+	// Like SHARED, but only values that contain a letter or a digit are checked.
+	TextField_EMOJI TextField_Use = 6
+)
+
+// Enum value maps for TextField_Use.
+var (
+	TextField_Use_name = map[int32]string{
+		0: "USE_UNSPECIFIED",
+		1: "SHARED",
+		2: "IN_MESSAGE",
+		3: "PRIVATE",
+		4: "STRUCTURED",
+		5: "MODERATION",
+		6: "EMOJI",
+	}
+	TextField_Use_value = map[string]int32{
+		"USE_UNSPECIFIED": 0,
+		"SHARED":          1,
+		"IN_MESSAGE":      2,
+		"PRIVATE":         3,
+		"STRUCTURED":      4,
+		"MODERATION":      5,
+		"EMOJI":           6,
+	}
+)
+
+func (x TextField_Use) Enum() *TextField_Use {
+	p := new(TextField_Use)
+	*p = x
+	return p
+}
+
+func (x TextField_Use) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TextField_Use) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+}
+
+func (TextField_Use) Type() protoreflect.EnumType {
+	return &file_actors_pb_options_proto_enumTypes[4]
+}
+
+func (x TextField_Use) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TextField_Use.Descriptor instead.
+func (TextField_Use) EnumDescriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 0}
+}
+
 // Part is a component of a row's key. Keys sort by their parts, from left to right.
 type Table_Part int32
 
@@ -313,11 +382,11 @@ func (x Table_Part) String() string {
 }
 
 func (Table_Part) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
 }
 
 func (Table_Part) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[4]
+	return &file_actors_pb_options_proto_enumTypes[5]
 }
 
 func (x Table_Part) Number() protoreflect.EnumNumber {
@@ -326,7 +395,7 @@ func (x Table_Part) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Table_Part.Descriptor instead.
 func (Table_Part) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 0}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // Retention determines when a row is deleted at the latest. Its feature may delete it earlier.
@@ -368,11 +437,11 @@ func (x Table_Retention) String() string {
 }
 
 func (Table_Retention) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
 }
 
 func (Table_Retention) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[5]
+	return &file_actors_pb_options_proto_enumTypes[6]
 }
 
 func (x Table_Retention) Number() protoreflect.EnumNumber {
@@ -381,7 +450,7 @@ func (x Table_Retention) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Table_Retention.Descriptor instead.
 func (Table_Retention) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{2, 1}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{3, 1}
 }
 
 // Op describes where and how a method runs.
@@ -638,10 +707,13 @@ func (x *Op) GetExtraRoundTrips() bool {
 }
 
 type EventType struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Class         Class                  `protobuf:"varint,2,opt,name=class,proto3,enum=kith.v1.Class" json:"class,omitempty"`
-	Since         uint32                 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Class  Class                  `protobuf:"varint,2,opt,name=class,proto3,enum=kith.v1.Class" json:"class,omitempty"`
+	Since  uint32                 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The tenant's webhook receives the event, regardless of who else may read it. Its webhook type is
+	// derived from its name: MessageSent is "message.sent". A SIGNAL cannot set this.
+	Webhook       bool `protobuf:"varint,4,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -697,6 +769,50 @@ func (x *EventType) GetSince() uint32 {
 	return 0
 }
 
+func (x *EventType) GetWebhook() bool {
+	if x != nil {
+		return x.Webhook
+	}
+	return false
+}
+
+// TextField classifies the text in a command's request for the tenant's pre-send check.
+type TextField struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TextField) Reset() {
+	*x = TextField{}
+	mi := &file_actors_pb_options_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TextField) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TextField) ProtoMessage() {}
+
+func (x *TextField) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_options_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TextField.ProtoReflect.Descriptor instead.
+func (*TextField) Descriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
+}
+
 // Table describes the rows of a table: their keys, whose data they contain and how long they
 // are kept. The server does not start if a table lacks this description.
 type Table struct {
@@ -729,7 +845,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_actors_pb_options_proto_msgTypes[2]
+	mi := &file_actors_pb_options_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +857,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_pb_options_proto_msgTypes[2]
+	mi := &file_actors_pb_options_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +870,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Table) GetNumber() uint32 {
@@ -906,6 +1022,14 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Filename:      "actors/pb/options.proto",
 	},
 	{
+		ExtendedType:  (*descriptorpb.FieldOptions)(nil),
+		ExtensionType: (*TextField_Use)(nil),
+		Field:         50007,
+		Name:          "kith.v1.user_text",
+		Tag:           "varint,50007,opt,name=user_text,enum=kith.v1.TextField_Use",
+		Filename:      "actors/pb/options.proto",
+	},
+	{
 		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
 		ExtensionType: (*bool)(nil),
 		Field:         50005,
@@ -956,6 +1080,11 @@ var (
 	//
 	// optional bool withheld = 50006;
 	E_Withheld = &file_actors_pb_options_proto_extTypes[6]
+	// Required on every string and Content in the request of a public command, at any depth, unless the
+	// field's name ends in _id or _ids. On a message field, it applies to all unmarked text inside.
+	//
+	// optional kith.v1.TextField.Use user_text = 50007;
+	E_UserText = &file_actors_pb_options_proto_extTypes[7]
 )
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -964,7 +1093,7 @@ var (
 	// do not keep seeing the old state.
 	//
 	// optional bool ends = 50005;
-	E_Ends = &file_actors_pb_options_proto_extTypes[7]
+	E_Ends = &file_actors_pb_options_proto_extTypes[8]
 )
 
 var File_actors_pb_options_proto protoreflect.FileDescriptor
@@ -1004,11 +1133,25 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
 	"\x06SYSTEM\x10\x04\x12\f\n" +
 	"\bMODERATE\x10\x05\x12\v\n" +
-	"\aSIGN_IN\x10\x06\"_\n" +
+	"\aSIGN_IN\x10\x06\"y\n" +
 	"\tEventType\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12$\n" +
 	"\x05class\x18\x02 \x01(\x0e2\x0e.kith.v1.ClassR\x05class\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\rR\x05since\"\xf4\x04\n" +
+	"\x05since\x18\x03 \x01(\rR\x05since\x12\x18\n" +
+	"\awebhook\x18\x04 \x01(\bR\awebhook\"{\n" +
+	"\tTextField\"n\n" +
+	"\x03Use\x12\x13\n" +
+	"\x0fUSE_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06SHARED\x10\x01\x12\x0e\n" +
+	"\n" +
+	"IN_MESSAGE\x10\x02\x12\v\n" +
+	"\aPRIVATE\x10\x03\x12\x0e\n" +
+	"\n" +
+	"STRUCTURED\x10\x04\x12\x0e\n" +
+	"\n" +
+	"MODERATION\x10\x05\x12\t\n" +
+	"\x05EMOJI\x10\x06\"\xf4\x04\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12%\n" +
 	"\x03key\x18\t \x03(\x0e2\x13.kith.v1.Table.PartR\x03key\x12\x14\n" +
@@ -1074,7 +1217,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x05table\x12\x1f.google.protobuf.MessageOptions\x18ӆ\x03 \x01(\v2\x0e.kith.v1.TableR\x05table:7\n" +
 	"\x06joined\x12\x1d.google.protobuf.FieldOptions\x18Ԇ\x03 \x01(\tR\x06joined:5\n" +
 	"\x05wrote\x12\x1d.google.protobuf.FieldOptions\x18Ն\x03 \x03(\tR\x05wrote:;\n" +
-	"\bwithheld\x12\x1d.google.protobuf.FieldOptions\x18ֆ\x03 \x01(\bR\bwithheld:7\n" +
+	"\bwithheld\x12\x1d.google.protobuf.FieldOptions\x18ֆ\x03 \x01(\bR\bwithheld:T\n" +
+	"\tuser_text\x12\x1d.google.protobuf.FieldOptions\x18׆\x03 \x01(\x0e2\x16.kith.v1.TextField.UseR\buserText:7\n" +
 	"\x04ends\x12!.google.protobuf.EnumValueOptions\x18Ն\x03 \x01(\bR\x04endsB\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -1089,47 +1233,51 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 	return file_actors_pb_options_proto_rawDescData
 }
 
-var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
 	(Erase)(0),                            // 2: kith.v1.Erase
 	(Op_Scope)(0),                         // 3: kith.v1.Op.Scope
-	(Table_Part)(0),                       // 4: kith.v1.Table.Part
-	(Table_Retention)(0),                  // 5: kith.v1.Table.Retention
-	(*Op)(nil),                            // 6: kith.v1.Op
-	(*EventType)(nil),                     // 7: kith.v1.EventType
-	(*Table)(nil),                         // 8: kith.v1.Table
-	(*descriptorpb.FileOptions)(nil),      // 9: google.protobuf.FileOptions
-	(*descriptorpb.MethodOptions)(nil),    // 10: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 11: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 12: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 13: google.protobuf.EnumValueOptions
+	(TextField_Use)(0),                    // 4: kith.v1.TextField.Use
+	(Table_Part)(0),                       // 5: kith.v1.Table.Part
+	(Table_Retention)(0),                  // 6: kith.v1.Table.Retention
+	(*Op)(nil),                            // 7: kith.v1.Op
+	(*EventType)(nil),                     // 8: kith.v1.EventType
+	(*TextField)(nil),                     // 9: kith.v1.TextField
+	(*Table)(nil),                         // 10: kith.v1.Table
+	(*descriptorpb.FileOptions)(nil),      // 11: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 12: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 13: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 14: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 15: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
 	3,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
 	3,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
 	1,  // 3: kith.v1.EventType.class:type_name -> kith.v1.Class
-	4,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	5,  // 5: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
+	5,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
+	6,  // 5: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
 	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	9,  // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
-	10, // 8: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	11, // 9: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	11, // 10: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	12, // 11: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	12, // 12: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	12, // 13: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	13, // 14: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	6,  // 15: kith.v1.op:type_name -> kith.v1.Op
-	7,  // 16: kith.v1.event:type_name -> kith.v1.EventType
-	8,  // 17: kith.v1.table:type_name -> kith.v1.Table
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	15, // [15:18] is the sub-list for extension type_name
-	7,  // [7:15] is the sub-list for extension extendee
+	11, // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	12, // 8: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	13, // 9: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	13, // 10: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	14, // 11: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	14, // 12: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	14, // 13: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	14, // 14: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
+	15, // 15: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	7,  // 16: kith.v1.op:type_name -> kith.v1.Op
+	8,  // 17: kith.v1.event:type_name -> kith.v1.EventType
+	10, // 18: kith.v1.table:type_name -> kith.v1.Table
+	4,  // 19: kith.v1.user_text:type_name -> kith.v1.TextField.Use
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	16, // [16:20] is the sub-list for extension type_name
+	7,  // [7:16] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
 }
 
@@ -1143,9 +1291,9 @@ func file_actors_pb_options_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   3,
-			NumExtensions: 8,
+			NumEnums:      7,
+			NumMessages:   4,
+			NumExtensions: 9,
 			NumServices:   0,
 		},
 		GoTypes:           file_actors_pb_options_proto_goTypes,
