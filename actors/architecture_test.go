@@ -169,6 +169,7 @@ func check(files []source) []string {
 		c := checker{source: s, set: set, file: f, layer: layer(path.Dir(s.path))}
 		if !s.isTest() && !s.foreign {
 			c.checkImports()
+			c.checkAsks()
 		}
 		if !s.isTest() && slices.Contains(pure, c.layer) {
 			c.checkPurity()

@@ -136,10 +136,53 @@
 //	tx.DropMessages(from, through)          deletes messages from the log; also emit an event
 //	table.DeleteAll, table.DeleteRange      delete many rows with one write
 //	entity.Ask, entity.AskAll               query other entities, also from hooks and queries
+//	entity.AskOptional                      is like Ask, but returns nil if the query is rejected
 //
 // A command that calls Ask runs again from the start when the replies arrive, so batch your asks.
 // Replies can be milliseconds stale: keep the data for a strict invariant on the entity that
-// enforces it. An entity cannot ask itself.
+// enforces it. A command cannot ask its own entity.
+//
+// # Rules for several stores
+//
+// Write every feature as if each entity were on a different machine:
+//
+//  1. Reach another entity only by ask or tell. Do not open snapshots or scan the store outside the
+//     host.
+//  2. Do not ask in a loop. A call may take 6 round trips in sequence, including nested asks, at any
+//     page size. Feeds and searches set extra_round_trips: true, and may take 12. Put known facts
+//     into the request, so that the other entity need not ask back.
+//  3. Do not ask when sending a chat message, a receipt or an encrypted envelope. Copy the data that
+//     they need by tell.
+//  4. Do not assume that two entities are read at the same instant. Keep an invariant, such as a
+//     balance or a seat count, in one entity. The entity that has the content asks for the permission.
+//  5. Never compare the revisions of two entities. A cursor is a seq of one entity's log.
+//  6. Do not write to one entity for every message, sign-in or upload of a tenant. Hash meters, audit
+//     logs and directories over 256 entities, or write them in batches.
+//  7. Keep no tenant-wide state in a consumer's memory. It runs once per store, and sees only that
+//     store's shards.
+//  8. Expect tells to take seconds, and to be ordered only per pair of entities. Keep nothing durable
+//     in a gateway.
+//
+// To batch asks, replace the loop with entity.Each. Its function can ask several times, and can call
+// Each again:
+//
+//	cards := entity.Each(v, userIDs, func(id string) *pb.CardResponse {
+//		return entity.AskOptional[*pb.CardResponse](v, &pb.CardRequest{UserId: id}) // nil if hidden
+//	})
+//
+// For other cases, use:
+//
+//	entity.Together    different asks that do not depend on each other
+//	entity.Prefetch    a query's loop that stops early, or whose iterations depend on each other
+//	entity.ReadAhead   a query's scan that skips hidden rows until its page is full
+//	entity.Refill      a limited number of passes, each of which depends on the previous answers
+//
+// Never discard the error of an ask; a test forbids it. The error is always the other entity's answer,
+// because an unreachable store fails the whole call as overloaded. Compare it with errors.Is.
+//
+// Every script also runs on four stores, which checks rules 1 and 2. Put at least two items into each
+// list, so that the check can detect a loop. For large pages, write a Go test with
+// featuretest.NewShardedServer, whose Traffic method returns the round trips of the last call.
 //
 // # Step 3: Declare the errors
 //

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,6 +22,9 @@ const Stores = 4
 // wrong results.
 const revisionGap = 1_000_000
 
+// scanFrames matches the stack frames between a feature's scan and its loop body.
+var scanFrames = regexp.MustCompile(`\n.*(sim/model|sim/stores|slices/iter)\.go:.*`)
+
 // StoreOf returns the store of a sharded Server that owns a shard.
 func StoreOf(shard uint16) int { return int(shard) * Stores / entity.Shards }
 
@@ -36,7 +40,7 @@ func NewShardedServer(reg *entity.Registry, report func(violation string)) *Serv
 	s := NewServer(reg)
 	s.network.report = report
 	s.reg = reg.WithStores(&s.network).WithLoopCheck(func(stack string) {
-		s.network.violate("asks in a loop; use entity.Each, AskAll or Refill:\n%s", stack)
+		s.network.violate("asks in a loop; use entity.Each, AskAll or Refill:\n%s", scanFrames.ReplaceAllString(stack, ""))
 	})
 	s.stores = nil
 	for i := range Stores {
