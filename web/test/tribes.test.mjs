@@ -170,7 +170,7 @@ browserTest(
     await fits(cat);
 
     await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
-    await bob.page.getByText('A moderator restricted your permissions').waitFor();
+    await bob.page.getByText('A moderator has restricted you, so you cannot comment').waitFor();
     await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
     const report = ann.page.getByRole('article', { name: 'Report about Bob' });
     await report.getByText('This is the third time').waitFor();

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kCMKMcy4.js";import{wi as n}from"./first-SXvRy57G.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kB5h19-t.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kCUqIpzw.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./k01WXvlL.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

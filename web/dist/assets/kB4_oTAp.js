@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kf55l5Vz.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/k4DAjapD.js","assets/first-SXvRy57G.js","assets/first-Deg2Kv9H.css","assets/kBJ0xv33.js","assets/kDCXtxk9.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kCMKMcy4.js";import{wi as n}from"./first-SXvRy57G.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./k4DAjapD.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./kBJ0xv33.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kDCXtxk9.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

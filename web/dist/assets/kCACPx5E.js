@@ -1,1 +1,0 @@
-import{Ft as e,ji as t}from"./first-SXvRy57G.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

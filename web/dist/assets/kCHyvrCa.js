@@ -1,1 +1,0 @@
-export{t as Person}from"./kVdvPs-5.js";

@@ -1,0 +1,1 @@
+import{Ft as e,ji as t}from"./first-BlG4kGPx.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

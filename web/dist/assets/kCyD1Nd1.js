@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kC-e4ubI.js";

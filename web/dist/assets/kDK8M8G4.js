@@ -1,0 +1,1 @@
+export{r as showScheduled,i as timePresetMenu}from"./kC1csRMh.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kB1ngU_h.js";

@@ -1,1 +1,0 @@
-import{wi as e}from"./first-SXvRy57G.js";import{n as t,t as n}from"./kCMKMcy4.js";var r=await n(n=>t(Object.assign({"./i18n/en.ts":()=>e(()=>import(`./k-e29gfQ.js`),[]),"./i18n/ru.ts":()=>e(()=>import(`./kDhGzihJ.js`),[]),"./i18n/zh.ts":()=>e(()=>import(`./kOdXcgSj.js`),[])}),`./i18n/${n}.ts`,3));export{r as t};
