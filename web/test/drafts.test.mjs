@@ -97,6 +97,6 @@ browserTest('an edit that is refused is back in the field', async (fixture) => {
   const { ann, talk } = await fixture.chat();
   await ann.says(talk, 'short');
   await ann.edits('short', 'w'.repeat(5000));
-  await ann.page.getByRole('alert').getByText('5000').waitFor();
+  await ann.page.getByRole('alert').getByText('The message is too long').waitFor();
   await until(5000, async () => (await ann.field.inputValue()).length);
 });
