@@ -56,7 +56,7 @@ browserTest('who is accepted as a follower reads a page, until they are removed'
   await fixture.screenshot(bob, 'tribes-page');
 
   await ann.page.keyboard.press('Escape');
-  await ann.page.getByRole('button', { name: 'Followers' }).click();
+  await ann.page.getByRole('button', { name: /^Followers/ }).click();
   await ann.page.getByRole('dialog').getByRole('button', { name: 'Remove Bob' }).click();
   await goes(bob, '#/');
   await bob.row('Ann').waitFor({ state: 'detached' });
