@@ -64,6 +64,13 @@ func (b AlbumFilter) Sees(entry *pb.AlbumEntry) bool {
 	}
 }
 
+// Prefetch prefetches the asks of Sees, without counting toward the Reader's QueryCount. Call it inside
+// entity.Prefetch.
+func (b AlbumFilter) Prefetch(entry *pb.AlbumEntry) {
+	b.reader = b.reader.uncached()
+	b.Sees(entry)
+}
+
 // InAlbum reports whether the album at seq contains the file ref in an item that the caller can see.
 func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 	if _, _, err := Post(v, seq); err != nil {

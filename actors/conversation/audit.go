@@ -135,7 +135,9 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminLog
 		before = math.MaxUint64
 	}
 	scope, reader, looked, weight := v.ReadScope(v.Caller()), NewReader(v, v.Caller()), 0, 0
-	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
+	rows := adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before})
+	entity.Prefetch2(v, rows, adminLogBatch, func(_ pb.AdminLogRowKey, row *pb.AdminLogRow) { canSeeEntry(scope, reader, row) })
+	for key, row := range rows {
 		if looked++; looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
 		}

@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -19,6 +20,9 @@ const maxMentionsAsked = 100
 //
 // It caches each author's permission. Check again with a new filter after every wait, so that a
 // message that was deleted or restricted meanwhile is not sent.
+//
+// Its results depend on the order of calls, so do not share it between the branches of entity.Each. To check
+// several messages, call Prefetch and then use an ordinary loop.
 type EgressFilter struct {
 	v      *entity.View
 	among  uint64                  // the conversation whose members may be acquainted with the caller
@@ -36,7 +40,7 @@ func NewEgressFilter(v *entity.View) *EgressFilter {
 		return o
 	}
 	o.among = Of(v).ParentId
-	above, _ := entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: Of(v).ParentId, Seq: Of(v).Post})
+	above := entity.AskOptional[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: Of(v).ParentId, Seq: Of(v).Post})
 	o.parent = cmp.Or(above, &pb.IsProtectedResponse{Yes: true}) // Fail closed.
 	return o
 }
@@ -51,6 +55,7 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 	if err := o.CheckRetention(e.Seq, sent); err != nil {
 		return err
 	}
+	entity.PrefetchTogether(o.v, func() { o.prefetchMessage(e, sent) })
 	if e.HasAuthor() && !o.ask(e.By).GetYes() || sent.Forwarded != nil && !o.ask(sent.Forwarded.By).GetYes() {
 		return errAuthorDisallowsAI
 	}
@@ -90,6 +95,7 @@ func (o *EgressFilter) RedactedText(c *pb.Content) string {
 		return PlainText(c)
 	}
 	slices.SortStableFunc(all, func(a, b *pb.TextEntity) int { return cmp.Compare(a.Offset, b.Offset) })
+	o.prefetchMentions(c)
 	var b strings.Builder
 	units, done := utf16.Encode([]rune(PlainText(c))), uint32(0)
 	for _, m := range all {
@@ -127,13 +133,14 @@ func (o *EgressFilter) mentioned(user string) string {
 	return name
 }
 
-// ask returns user's egress permission for the caller, and caches it. A failed query counts as a denial.
+// ask returns user's egress permission for the caller, and caches it. A rejected query counts as a denial.
 // Most users allow everyone, so acquaintance is checked only after a denial.
 func (o *EgressFilter) ask(user string) *pb.AllowsShowingResponse {
 	said, known := o.people[user]
 	if known || !entity.ValidUserID(user) {
 		return said
 	}
+	o.prefetchUser(user)
 	if said = o.allows(user, false); !said.GetYes() && o.isAcquainted(user) {
 		said = o.allows(user, true)
 	}
@@ -143,8 +150,11 @@ func (o *EgressFilter) ask(user string) *pb.AllowsShowingResponse {
 
 func (o *EgressFilter) allows(user string, acquainted bool) *pb.AllowsShowingResponse {
 	o.asked++
-	said, _ := entity.Ask[*pb.AllowsShowingResponse](o.v, &pb.AllowsShowingRequest{UserId: user, Acquainted: acquainted})
-	return said
+	return allowsShowing(o.v, user, acquainted)
+}
+
+func allowsShowing(v entity.Viewer, user string, acquainted bool) *pb.AllowsShowingResponse {
+	return entity.AskOptional[*pb.AllowsShowingResponse](v, &pb.AllowsShowingRequest{UserId: user, Acquainted: acquainted})
 }
 
 func (o *EgressFilter) isAcquainted(user string) bool {
@@ -152,9 +162,51 @@ func (o *EgressFilter) isAcquainted(user string) bool {
 	return AcquaintedIn(o.v, o.among, user)
 }
 
+// Prefetch prefetches the asks that Check, Author and RedactedText make for the first limit messages.
+func (o *EgressFilter) Prefetch(messages iter.Seq[*entity.Event], limit int) {
+	entity.Prefetch(o.v, messages, limit, func(e *entity.Event) {
+		if sent, ok := e.Body.(*pb.MessageSent); ok {
+			o.prefetchMessage(e, sent)
+		}
+	})
+}
+
+func (o *EgressFilter) prefetchMessage(e *entity.Event, sent *pb.MessageSent) {
+	entity.Together(o.v,
+		func() { o.prefetchUser(e.By) },
+		func() { o.prefetchUser(sent.Forwarded.GetBy()) },
+		func() { o.prefetchMentions(sent.Content) },
+		func() {
+			entity.Each(o.v, o.quotedBy(e.Seq, sent), func(a *pb.QuotedAuthor) bool { return NewEgressFilter(o.v).Allows(a) })
+		},
+	)
+}
+
+func (o *EgressFilter) prefetchMentions(c *pb.Content) {
+	all := TextOf(c).GetEntities()
+	entity.Prefetch(o.v, slices.Values(all), len(all), func(e *pb.TextEntity) {
+		if e.Type == mention {
+			o.prefetchUser(e.Value)
+		}
+	})
+}
+
+// prefetchUser prefetches the user's permission both for a stranger and for an acquaintance, instead of
+// waiting to learn which one the caller is.
+func (o *EgressFilter) prefetchUser(user string) {
+	if !entity.ValidUserID(user) {
+		return
+	}
+	entity.PrefetchTogether(o.v,
+		func() { allowsShowing(o.v, user, false) },
+		func() { allowsShowing(o.v, user, true) },
+		func() { AcquaintedIn(o.v, o.among, user) },
+	)
+}
+
 // AcquaintedIn reports whether the caller and user are acquainted through a conversation. Shared
 // membership alone is not always enough.
 func AcquaintedIn(v entity.Viewer, conversationID uint64, user string) bool {
-	shared, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: conversationID, UserIds: []string{user}})
+	shared := entity.AskOptional[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: conversationID, UserIds: []string{user}})
 	return len(shared.GetUserIds()) > 0
 }

@@ -74,11 +74,10 @@ func (o *EgressFilter) mayRepeat(seq uint64, sent *pb.MessageSent) bool {
 func (o *EgressFilter) Allows(a *pb.QuotedAuthor) bool {
 	yes, known := o.quoted[keyOfAuthor(a)]
 	switch {
-	case known || len(o.quoted) == maxQuoted:
+	case known || len(o.quoted) >= maxQuoted:
 		return yes
 	case a.ConversationId != o.v.Self().ID:
-		said, _ := entity.Ask[*pb.AuthorAllowsResponse](o.v, a) // Fail closed.
-		yes = said.GetYes()
+		yes = entity.AskOptional[*pb.AuthorAllowsResponse](o.v, a).GetYes() // Fail closed.
 	case o.protects(o.v.Head().Seq):
 	case a.Copy == 0 && a.Member == 0:
 		yes = Of(o.v).GetDissolvedAt() == 0

@@ -80,6 +80,7 @@ func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if own := scope.Hidden; HasPosts(v) {
 		reader := &Reader{v: v, who: viewer, member: m}
 		scope.Hidden = func(seq uint64) bool { return own(seq) || reader.hides(seq) }
+		scope.HiddenAsks = true
 	}
 	return scope
 }

@@ -109,7 +109,7 @@ func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []s
 	if info.ParentId == 0 || len(unsure) == 0 {
 		return they
 	}
-	above, _ := entity.Ask[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Fail closed.
+	above := entity.AskOptional[*pb.AcquaintedResponse](v, &pb.AcquaintedRequest{ConversationId: info.ParentId, UserIds: unsure, ForGroup: true}) // Fail closed.
 	return append(they, above.GetUserIds()...)
 }
 

@@ -26,8 +26,8 @@ func RequireUnprotected(v entity.Viewer, seq uint64) error {
 func ProtectionApplies(v entity.Viewer, m *pb.Member, seq uint64) bool {
 	info := Of(v)
 	if IsThread(v) {
-		above, err := entity.Ask[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: info.ParentId, Seq: info.Post})
-		return err != nil || above.Yes
+		above := entity.AskOptional[*pb.IsProtectedResponse](v, &pb.IsProtectedRequest{ConversationId: info.ParentId, Seq: info.Post})
+		return above == nil || above.Yes // Fail closed.
 	}
 	wishes := info.GetProtectedBy()
 	if len(wishes) == 0 || info.Type != pb.Conversation_DIRECT || m == nil || slices.Contains(wishes, m.Number) {

@@ -40,10 +40,10 @@ func Owner(v entity.Viewer) string {
 const maxNotifiedModerators = 20
 
 // ModeratorsToNotify returns up to maxNotifiedModerators moderators who have right, skipping the user
-// except.
+// except. It runs on a tribe or page.
 func ModeratorsToNotify(v entity.Viewer, right pb.Right_Kind, except string) (they []*pb.Member) {
 	for m := range Moderators(v) {
-		if m.UserId != except && Can(v, m, right) {
+		if m.UserId != except && LocalRights(v, m).Has(right) {
 			if they = append(they, m); len(they) == maxNotifiedModerators {
 				break
 			}

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"iter"
 	"slices"
 
 	"kith/actors/entity"
@@ -39,9 +40,6 @@ func NewPostFilter(v entity.Viewer) *PostFilter {
 	return s
 }
 
-// ClassCount returns the number of visibility classes evaluated so far.
-func (s *PostFilter) ClassCount() int { return len(s.hidden) }
-
 // Hides reports whether the message at seq is hidden from the caller. author is the author's member
 // number.
 func (s *PostFilter) Hides(seq uint64, author uint32) bool {
@@ -58,6 +56,56 @@ func (s *PostFilter) Hides(seq uint64, author uint32) bool {
 	}
 	s.hidden[sort] = hidden
 	return hidden
+}
+
+// PrefetchPostFilter prefetches the asks of PostFilter.Hides for messages, which yields a limited number of
+// seqs with their authors' member numbers.
+func PrefetchPostFilter(v *entity.View, messages iter.Seq2[uint64, uint32]) {
+	var filter *PostFilter // Created lazily, because a single store does not prefetch.
+	onePerClass := func(yield func(uint64, uint32) bool) {
+		filter = NewPostFilter(v)
+		seen := map[visibilityClass]bool{}
+		for seq, author := range messages {
+			class := filter.classOf(seq, author)
+			if (!seen[class] || filter.parent.GetWidened() != 0) && !yield(seq, author) {
+				return
+			}
+			seen[class] = true
+		}
+	}
+	entity.Prefetch2(v, onePerClass, MaxScanWindow, func(seq uint64, author uint32) { filter.Hides(seq, author) })
+}
+
+// PrefetchPosts prefetches the caller's access to the posts among the span seqs below before.
+func PrefetchPosts(v *entity.View, before, span uint64) {
+	PrefetchPostFilter(v, func(yield func(uint64, uint32) bool) {
+		v.ScanRawMessages(before, func(seq uint64, author uint32, _ []byte) bool { return before-seq <= span && yield(seq, author) })
+	})
+}
+
+// maxSkippedClasses limits the visibility classes that SkipHiddenPosts evaluates. Each may need asks.
+const maxSkippedClasses = 200
+
+// SkipHiddenPosts cheaply skips the hidden and revoked posts among the span seqs below before, because any
+// member can publish thousands of them. It returns the seq of the first post that it did not skip, or 0 if
+// there is none. found is false if it stopped at a limit. Call PrefetchPosts first.
+func SkipHiddenPosts(v *entity.View, before, span uint64) (next uint64, found bool) {
+	filter := NewPostFilter(v)
+	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
+		switch {
+		case before-seq > span || len(filter.hidden) == maxSkippedClasses:
+			next = seq
+		case !filter.Hides(seq, author) && !isRevokedBody(body):
+			next, found = seq, true
+		}
+		return next == 0
+	})
+	return next, found
+}
+
+func isRevokedBody(body []byte) bool {
+	var sent pb.MessageSent
+	return sent.UnmarshalVT(body) == nil && sent.Revoked
 }
 
 func (s *PostFilter) classOf(seq uint64, author uint32) visibilityClass {

@@ -67,8 +67,11 @@ func IsStubbed(v entity.Viewer, seq uint64) bool {
 	return HasPerReaderVisibility(v) || IsRestrictedPost(v, seq)
 }
 
+// MaxScanWindow is the maximum number of events in the window that ScanWindowStart selects.
+const MaxScanWindow = 2 * scanWindowSeqs
+
 // ScanWindowStart returns the lowest seq to scan for a page of posts filtered by content, or 0 to scan to
-// the start of the log. The window spans at most 2*scanWindowSeqs events; read it within v.Unlimited.
+// the start of the log. The window spans at most MaxScanWindow events; read it within v.Unlimited.
 //
 // The window is fixed so that the cursor does not depend on hidden posts. If a page ended after N hidden
 // matches, an attacker could write N-1 of them from a second account and learn from the cursor whether
@@ -235,13 +238,7 @@ func (r *Reader) CanRead(e *entity.Event) bool {
 // Filter removes the events that the user may not read, in place. It queries all authors in one batch, so
 // that a command is rerun only once.
 func (r *Reader) Filter(events []*entity.Event) []*entity.Event {
-	var asks []*pb.MayReadPostRequest
-	for _, e := range events {
-		if kind, may := r.admits(e); may && kind != 0 {
-			asks = append(asks, &pb.MayReadPostRequest{Author: e.By, Reader: r.who.User, Kind: kind})
-		}
-	}
-	entity.AskAll[*pb.MayReadPostResponse](r.v, asks)
+	entity.Each(r.v, events, r.CanRead) // Fills the cache.
 	return slices.DeleteFunc(events, func(e *entity.Event) bool { return !r.CanRead(e) })
 }
 
@@ -299,6 +296,12 @@ func (r *Reader) CanSeeUser(userID string) bool {
 	return !HasPerReaderVisibility(r.v) || userID == "" || userID == r.who.User || r.who.IsTenant() || r.askAuthor(userID, pb.Readers_MEMBERS).GetYes()
 }
 
+// PrefetchUser prefetches the asks of CanSeeUser, without counting toward QueryCount. Call it inside
+// entity.Prefetch.
+func (r *Reader) PrefetchUser(userID string) { r.uncached().CanSeeUser(userID) }
+
+func (r *Reader) uncached() *Reader { return &Reader{v: r.v, who: r.who, member: r.member} }
+
 // BudgetExhausted reports whether the reader has reached maxBlockChecksPerPage, in which case the current
 // page must end.
 func (r *Reader) BudgetExhausted() bool { return r.QueryCount() >= maxBlockChecksPerPage }
@@ -310,14 +313,13 @@ func (r *Reader) authorAllows(author string, kind pb.Readers_Kind, postedAt int6
 	return reply.GetYes() && postedAt >= reply.Since
 }
 
-// askAuthor returns the author's decision about the reader, or nil if the ask failed.
+// askAuthor is like AskAuthor, but caches the decision.
 func (r *Reader) askAuthor(author string, kind pb.Readers_Kind) *pb.MayReadPostResponse {
 	key := shownKey{author, r.who.User, kind}
 	reply, known := r.shown[key]
 	if !known {
 		reply = entity.Once(r.v, key, func() *pb.MayReadPostResponse { // A search can check the same author in hundreds of threads.
-			reply, _ := entity.Ask[*pb.MayReadPostResponse](r.v, &pb.MayReadPostRequest{Author: author, Reader: r.who.User, Kind: kind})
-			return reply
+			return AskAuthor(r.v, author, r.who.User, kind)
 		})
 		if r.shown == nil {
 			r.shown = map[shownKey]*pb.MayReadPostResponse{}
@@ -325,6 +327,35 @@ func (r *Reader) askAuthor(author string, kind pb.Readers_Kind) *pb.MayReadPostR
 		r.shown[key] = reply
 	}
 	return reply
+}
+
+// AskAuthor decides whether reader may see author's content with the given audience, based on both users'
+// blocks and ages and on their relationship. It returns nil if not. It takes one round trip. reader is empty
+// for an anonymous visitor.
+func AskAuthor(v entity.Viewer, author, reader string, kind pb.Readers_Kind) *pb.MayReadPostResponse {
+	asks := append(make([]entity.Message, 0, 3), &pb.MayReadPostRequest{Author: author, Reader: reader, Kind: kind})
+	if reader != "" {
+		asks = append(asks, &pb.PersonStatusRequest{UserId: reader, Towards: author})
+	}
+	if kind == pb.Readers_FOLLOWERS {
+		asks = append(asks, &pb.FollowingRequest{Owner: author, UserId: reader})
+	}
+	var decision *pb.MayReadPostResponse
+	for _, answer := range entity.AskAll[entity.Message](v, asks) {
+		allowed := false // A rejection denies access.
+		switch reply := answer.Reply.(type) {
+		case *pb.MayReadPostResponse:
+			decision, allowed = reply, reply.Yes
+		case *pb.PersonStatusResponse:
+			allowed = !reply.Blocks && !(reply.Minor && decision.AdultsOnly)
+		case *pb.FollowingResponse:
+			allowed = reply.Yes && !entity.QueryMutant(v, mutant.PostForFewer)
+		}
+		if !allowed {
+			return nil
+		}
+	}
+	return decision
 }
 
 // hides implements ReadScope.Hidden for tribes and pages. A page's unrestricted posts need no check for
@@ -353,19 +384,10 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 		return members
 	}
 	post := v.Event(seq)
-	var asks []*pb.MayReadPostRequest
-	var unsure []*pb.Member
-	for _, m := range members {
-		switch kind, may := NewReader(v, v.Person(m.UserId)).admits(post); {
-		case may && kind == 0:
+	reads := entity.Each(v, members, func(m *pb.Member) bool { return NewReader(v, v.Person(m.UserId)).CanRead(post) })
+	for i, m := range members {
+		if reads[i] {
 			they = append(they, m)
-		case may:
-			asks, unsure = append(asks, &pb.MayReadPostRequest{Author: post.By, Reader: m.UserId, Kind: kind}), append(unsure, m)
-		}
-	}
-	for i, said := range entity.AskAll[*pb.MayReadPostResponse](v, asks) {
-		if said.Reply.GetYes() {
-			they = append(they, unsure[i])
 		}
 	}
 	return they

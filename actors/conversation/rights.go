@@ -120,7 +120,7 @@ func RequireRight(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
 // RequireNotDenied returns an error if right is explicitly denied to m. Unlike RequireRight, it accepts a
 // member who was merely never granted the right.
 func RequireNotDenied(v entity.Viewer, m *pb.Member, right pb.Right_Kind) error {
-	if Denied(v, m).Has(right) || Of(v).GetParentId() != 0 && m.UserId != "" && deniedByTribe(v, m).Has(right) {
+	if Denied(v, m).Has(right) || Of(v).GetParentId() != 0 && m.UserId != "" && deniedByTribe(ParentTribeStatus(v, m.UserId)).Has(right) {
 		return RequireRight(v, m, right)
 	}
 	return nil
@@ -146,10 +146,11 @@ func RightsOf(v entity.Viewer, m *pb.Member) Rights {
 	}
 	rights := granted(info, m) &^ denied(v, info, m)
 	if info.ParentId != 0 && m.UserId != "" {
-		if ModeratesParentTribe(v, m.UserId) {
+		status := ParentTribeStatus(v, m.UserId)
+		if status.GetModerates() {
 			rights |= NewRights(pb.Right_DELETE_MESSAGES)
 		}
-		rights &^= deniedByTribe(v, m)
+		rights &^= deniedByTribe(status)
 	}
 	return rights
 }
@@ -233,17 +234,16 @@ func ModeratesParentTribe(v entity.Viewer, user string) bool {
 	return Of(v).GetParentId() != 0 && ParentTribeStatus(v, user).GetModerates()
 }
 
-// deniedByTribe returns the rights that the parent tribe denies to m. It returns all rights if m is not in
-// the tribe or the query fails.
-func deniedByTribe(v entity.Viewer, m *pb.Member) Rights {
-	if above := ParentTribeStatus(v, m.UserId); above.GetRole() != pb.Role_ROLE_UNSPECIFIED {
-		return NewRights(above.Denied...)
+// deniedByTribe returns the rights that the parent tribe denies to a user. It returns all rights if status
+// is nil or the user is not in the tribe.
+func deniedByTribe(status *pb.TribeMemberStatusResponse) Rights {
+	if status.GetRole() != pb.Role_ROLE_UNSPECIFIED {
+		return NewRights(status.Denied...)
 	}
 	return ^Rights(0)
 }
 
-// ParentTribeStatus returns user's status in the group's parent tribe, or nil if the query fails.
+// ParentTribeStatus returns user's status in the group's parent tribe, or nil if the tribe rejects the query.
 func ParentTribeStatus(v entity.Viewer, user string) *pb.TribeMemberStatusResponse {
-	above, _ := entity.Ask[*pb.TribeMemberStatusResponse](v, &pb.TribeMemberStatusRequest{ConversationId: Of(v).ParentId, UserId: user})
-	return above
+	return entity.AskOptional[*pb.TribeMemberStatusResponse](v, &pb.TribeMemberStatusRequest{ConversationId: Of(v).ParentId, UserId: user})
 }

@@ -20,14 +20,13 @@ var Comments = entity.TableBy[pb.CommentKey]()
 func IsThread(v entity.Viewer) bool { return Of(v).GetType() == pb.Conversation_THREAD }
 
 // ParentPostAccess queries the parent tribe or page for userID's access to this thread's post. If the
-// query fails, it returns nil, which grants nothing.
+// query is rejected, it returns nil, which grants nothing.
 func ParentPostAccess(v entity.Viewer, userID string) *pb.PostAccessResponse {
 	info := Of(v)
 	if info.GetDissolvedAt() != 0 {
 		return nil
 	}
-	said, _ := entity.Ask[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: info.ParentId, Seq: info.Post, UserId: userID})
-	return said
+	return entity.AskOptional[*pb.PostAccessResponse](v, &pb.PostAccessRequest{ConversationId: info.ParentId, Seq: info.Post, UserId: userID})
 }
 
 // RequireCommenter returns nil if the given access allows commenting, and otherwise an error that explains
@@ -99,8 +98,21 @@ func threadScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if viewer.IsTenant() {
 		return entity.ReadScope{Intervals: tenantMember(v).GetReadable(), SignalsOnly: true}
 	}
-	above, reader := ParentPostAccess(v, viewer.User), NewReader(v, viewer)
-	scope := entity.ReadScope{Intervals: reader.member.GetReadable(), SignalsOnly: true}
+	return threadScopeWith(v, viewer, ParentPostAccess(v, viewer.User))
+}
+
+// ThreadScope returns the caller's ReadScope in a thread, given their access to its post. If access is nil,
+// it asks the parent.
+func ThreadScope(v *entity.View, access *pb.PostAccessResponse) entity.ReadScope {
+	if access == nil || v.Caller().IsTenant() || Of(v).GetDissolvedAt() != 0 {
+		return v.ReadScope(v.Caller())
+	}
+	return threadScopeWith(v, v.Caller(), access)
+}
+
+func threadScopeWith(v *entity.View, viewer entity.Caller, above *pb.PostAccessResponse) entity.ReadScope {
+	reader := NewReader(v, viewer)
+	scope := entity.ReadScope{Intervals: reader.member.GetReadable(), HiddenAsks: true, SignalsOnly: true}
 	if above.GetReads() {
 		scope.Intervals = entity.FullScope.Intervals
 	}

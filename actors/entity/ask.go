@@ -133,8 +133,7 @@ func (v *View) ask(req Message) *PendingAsk {
 	to, refusal := m.target(&Call{Method: m, Caller: v.caller, Req: req}, v.reg.secret)
 	q := &PendingAsk{Method: m, To: to, Caller: v.caller, Req: req, unlimited: state.branch.unlimited != nil}
 	if v.reg.stores != nil && v.tx == nil && refusal == nil && to != v.ref {
-		state.enqueue(q)
-		return q
+		return state.enqueueOnce(q)
 	}
 	state.chargeAsk()
 	switch {

@@ -29,6 +29,8 @@ type ReadScope struct {
 	Intervals []*pb.Interval // sorted, inclusive; only the last one may be open (through 0)
 	Hidden    func(seq uint64) bool
 	Since     uint64 // the log's head when the viewer last joined
+	// HiddenAsks means that Hidden may ask other entities, so a loop must prefetch.
+	HiddenAsks bool
 	// SignalsOnly means that the viewer's sessions receive only signals and see an empty log. The viewer
 	// reads events through queries.
 	SignalsOnly bool
@@ -425,6 +427,7 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	if err := v.checkRecoverable(scope, after, head.Seq); err != nil {
 		return Page{Err: err}
 	}
+	v.PrefetchVisible(scope, v.eventsWithin(scope, after), max(1, limit)+maxHidden+1)
 	p := pageBuilder{View: v, scope: scope, limit: max(1, limit), page: Page{Through: after}}
 	if scope.Hidden != nil {
 		p.scope.Hidden = func(seq uint64) (hidden bool) { // Also called for edited and quoted messages.

@@ -80,6 +80,7 @@ type queryState struct {
 
 	branch  branch          // the running branch
 	queue   *askQueue       // asks that wait for the next round trip, or nil
+	answers Answers         // asks sent to other stores; see enqueueOnce
 	tracked map[string]bool // see trackAsk
 }
 

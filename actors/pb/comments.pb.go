@@ -270,6 +270,7 @@ type ThreadSummaryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
+	Access         *PostAccessResponse    `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // The caller's access to the post. If absent, the thread asks for it.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -316,6 +317,13 @@ func (x *ThreadSummaryRequest) GetSeq() uint64 {
 		return x.Seq
 	}
 	return 0
+}
+
+func (x *ThreadSummaryRequest) GetAccess() *PostAccessResponse {
+	if x != nil {
+		return x.Access
+	}
+	return nil
 }
 
 type ThreadSummaryResponse struct {
@@ -1482,7 +1490,7 @@ var File_actors_feature_comments_comments_proto protoreflect.FileDescriptor
 
 const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/comments/comments.proto\x12\akith.v1\x1a+actors/feature/comments/comment_items.proto\x1a\x17actors/pb/options.proto\"N\n" +
+	"&actors/feature/comments/comments.proto\x12\akith.v1\x1a+actors/feature/comments/comment_items.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"N\n" +
 	"\x11OpenThreadRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"=\n" +
@@ -1502,10 +1510,11 @@ const file_actors_feature_comments_comments_proto_rawDesc = "" +
 	"\x06OLDEST\x10\x01\x12\n" +
 	"\n" +
 	"\x06LATEST\x10\x02\x12\a\n" +
-	"\x03HOT\x10\x03\"Q\n" +
+	"\x03HOT\x10\x03\"\x86\x01\n" +
 	"\x14ThreadSummaryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"[\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x123\n" +
+	"\x06access\x18\x03 \x01(\v2\x1b.kith.v1.PostAccessResponseR\x06access\"[\n" +
 	"\x15ThreadSummaryResponse\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12,\n" +
 	"\x06latest\x18\x02 \x03(\v2\x14.kith.v1.CommentItemR\x06latest\"F\n" +
@@ -1619,43 +1628,45 @@ var file_actors_feature_comments_comments_proto_goTypes = []any{
 	(*DiscussedPost)(nil),              // 29: kith.v1.DiscussedPost
 	(*CommentedPost)(nil),              // 30: kith.v1.CommentedPost
 	(*NoticeRecipients)(nil),           // 31: kith.v1.NoticeRecipients
-	(*CommentItem)(nil),                // 32: kith.v1.CommentItem
-	(*ListCommentsResponse)(nil),       // 33: kith.v1.ListCommentsResponse
+	(*PostAccessResponse)(nil),         // 32: kith.v1.PostAccessResponse
+	(*CommentItem)(nil),                // 33: kith.v1.CommentItem
+	(*ListCommentsResponse)(nil),       // 34: kith.v1.ListCommentsResponse
 }
 var file_actors_feature_comments_comments_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.ListCommentsRequest.order:type_name -> kith.v1.ListCommentsRequest.Order
-	32, // 1: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
-	1,  // 2: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
-	3,  // 3: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
-	4,  // 4: kith.v1.Comments.Summary:input_type -> kith.v1.ThreadSummaryRequest
-	6,  // 5: kith.v1.Comments.ThreadStarted:input_type -> kith.v1.ThreadStartedRequest
-	8,  // 6: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
-	10, // 7: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
-	12, // 8: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
-	14, // 9: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
-	16, // 10: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
-	18, // 11: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
-	20, // 12: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
-	22, // 13: kith.v1.Comments.RetractNotices:input_type -> kith.v1.RetractNoticesRequest
-	24, // 14: kith.v1.Comments.RetractNoticesPage:input_type -> kith.v1.RetractNoticesPageRequest
-	2,  // 15: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
-	33, // 16: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
-	5,  // 17: kith.v1.Comments.Summary:output_type -> kith.v1.ThreadSummaryResponse
-	7,  // 18: kith.v1.Comments.ThreadStarted:output_type -> kith.v1.ThreadStartedResponse
-	9,  // 19: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
-	11, // 20: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
-	13, // 21: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
-	15, // 22: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
-	17, // 23: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
-	19, // 24: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
-	21, // 25: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
-	23, // 26: kith.v1.Comments.RetractNotices:output_type -> kith.v1.RetractNoticesResponse
-	25, // 27: kith.v1.Comments.RetractNoticesPage:output_type -> kith.v1.RetractNoticesPageResponse
-	15, // [15:28] is the sub-list for method output_type
-	2,  // [2:15] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	32, // 1: kith.v1.ThreadSummaryRequest.access:type_name -> kith.v1.PostAccessResponse
+	33, // 2: kith.v1.ThreadSummaryResponse.latest:type_name -> kith.v1.CommentItem
+	1,  // 3: kith.v1.Comments.Open:input_type -> kith.v1.OpenThreadRequest
+	3,  // 4: kith.v1.Comments.List:input_type -> kith.v1.ListCommentsRequest
+	4,  // 5: kith.v1.Comments.Summary:input_type -> kith.v1.ThreadSummaryRequest
+	6,  // 6: kith.v1.Comments.ThreadStarted:input_type -> kith.v1.ThreadStartedRequest
+	8,  // 7: kith.v1.Comments.Review:input_type -> kith.v1.ReviewThreadRequest
+	10, // 8: kith.v1.Comments.EndPage:input_type -> kith.v1.EndThreadsRequest
+	12, // 9: kith.v1.Comments.ClearPage:input_type -> kith.v1.ClearThreadsRequest
+	14, // 10: kith.v1.Comments.Clear:input_type -> kith.v1.ClearCommentsRequest
+	16, // 11: kith.v1.Comments.Deleted:input_type -> kith.v1.CommentDeletedRequest
+	18, // 12: kith.v1.Comments.UnlistPage:input_type -> kith.v1.UnlistCommentsRequest
+	20, // 13: kith.v1.Comments.Announce:input_type -> kith.v1.AnnounceCommentsRequest
+	22, // 14: kith.v1.Comments.RetractNotices:input_type -> kith.v1.RetractNoticesRequest
+	24, // 15: kith.v1.Comments.RetractNoticesPage:input_type -> kith.v1.RetractNoticesPageRequest
+	2,  // 16: kith.v1.Comments.Open:output_type -> kith.v1.OpenThreadResponse
+	34, // 17: kith.v1.Comments.List:output_type -> kith.v1.ListCommentsResponse
+	5,  // 18: kith.v1.Comments.Summary:output_type -> kith.v1.ThreadSummaryResponse
+	7,  // 19: kith.v1.Comments.ThreadStarted:output_type -> kith.v1.ThreadStartedResponse
+	9,  // 20: kith.v1.Comments.Review:output_type -> kith.v1.ReviewThreadResponse
+	11, // 21: kith.v1.Comments.EndPage:output_type -> kith.v1.EndThreadsResponse
+	13, // 22: kith.v1.Comments.ClearPage:output_type -> kith.v1.ClearThreadsResponse
+	15, // 23: kith.v1.Comments.Clear:output_type -> kith.v1.ClearCommentsResponse
+	17, // 24: kith.v1.Comments.Deleted:output_type -> kith.v1.CommentDeletedResponse
+	19, // 25: kith.v1.Comments.UnlistPage:output_type -> kith.v1.UnlistCommentsResponse
+	21, // 26: kith.v1.Comments.Announce:output_type -> kith.v1.AnnounceCommentsResponse
+	23, // 27: kith.v1.Comments.RetractNotices:output_type -> kith.v1.RetractNoticesResponse
+	25, // 28: kith.v1.Comments.RetractNoticesPage:output_type -> kith.v1.RetractNoticesPageResponse
+	16, // [16:29] is the sub-list for method output_type
+	3,  // [3:16] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_comments_comments_proto_init() }
@@ -1664,6 +1675,7 @@ func file_actors_feature_comments_comments_proto_init() {
 		return
 	}
 	file_actors_feature_comments_comment_items_proto_init()
+	file_actors_feature_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -307,6 +307,195 @@ func (x *FeedHeadResponse) GetAt() int64 {
 	return 0
 }
 
+type FeedWalkRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`       // The first post to examine.
+	Misses         uint32                 `protobuf:"varint,3,opt,name=misses,proto3" json:"misses,omitempty"` // The number of consecutive hidden posts that were examined just before it.
+	Limit          uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`   // The maximum number of steps.
+	Since          int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`   // Ends the walk before a post that is older than this time, in Unix milliseconds.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *FeedWalkRequest) Reset() {
+	*x = FeedWalkRequest{}
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedWalkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedWalkRequest) ProtoMessage() {}
+
+func (x *FeedWalkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedWalkRequest.ProtoReflect.Descriptor instead.
+func (*FeedWalkRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FeedWalkRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *FeedWalkRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *FeedWalkRequest) GetMisses() uint32 {
+	if x != nil {
+		return x.Misses
+	}
+	return 0
+}
+
+func (x *FeedWalkRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *FeedWalkRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+type FeedWalkResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Steps         []*FeedStep            `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedWalkResponse) Reset() {
+	*x = FeedWalkResponse{}
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedWalkResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedWalkResponse) ProtoMessage() {}
+
+func (x *FeedWalkResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedWalkResponse.ProtoReflect.Descriptor instead.
+func (*FeedWalkResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FeedWalkResponse) GetSteps() []*FeedStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// A FeedStep is the result of examining one post.
+type FeedStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
+	Readable      bool                   `protobuf:"varint,2,opt,name=readable,proto3" json:"readable,omitempty"`
+	NextSeq       uint64                 `protobuf:"varint,3,opt,name=next_seq,json=nextSeq,proto3" json:"next_seq,omitempty"` // The post to examine next, or zero if there is none.
+	NextAt        int64                  `protobuf:"varint,4,opt,name=next_at,json=nextAt,proto3" json:"next_at,omitempty"`    // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedStep) Reset() {
+	*x = FeedStep{}
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedStep) ProtoMessage() {}
+
+func (x *FeedStep) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedStep.ProtoReflect.Descriptor instead.
+func (*FeedStep) Descriptor() ([]byte, []int) {
+	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *FeedStep) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *FeedStep) GetReadable() bool {
+	if x != nil {
+		return x.Readable
+	}
+	return false
+}
+
+func (x *FeedStep) GetNextSeq() uint64 {
+	if x != nil {
+		return x.NextSeq
+	}
+	return 0
+}
+
+func (x *FeedStep) GetNextAt() int64 {
+	if x != nil {
+		return x.NextAt
+	}
+	return 0
+}
+
 type FeedRightsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -316,7 +505,7 @@ type FeedRightsRequest struct {
 
 func (x *FeedRightsRequest) Reset() {
 	*x = FeedRightsRequest{}
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +517,7 @@ func (x *FeedRightsRequest) String() string {
 func (*FeedRightsRequest) ProtoMessage() {}
 
 func (x *FeedRightsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_feed_feed_proto_msgTypes[5]
+	mi := &file_actors_feature_feed_feed_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +530,7 @@ func (x *FeedRightsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedRightsRequest.ProtoReflect.Descriptor instead.
 func (*FeedRightsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_feed_feed_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FeedRightsRequest) GetConversationId() uint64 {
@@ -373,12 +562,26 @@ const file_actors_feature_feed_feed_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\"4\n" +
 	"\x10FeedHeadResponse\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\"<\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\"\x90\x01\n" +
+	"\x0fFeedWalkRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06misses\x18\x03 \x01(\rR\x06misses\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
+	"\x05since\x18\x05 \x01(\x03R\x05since\";\n" +
+	"\x10FeedWalkResponse\x12'\n" +
+	"\x05steps\x18\x01 \x03(\v2\x11.kith.v1.FeedStepR\x05steps\"l\n" +
+	"\bFeedStep\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x1a\n" +
+	"\breadable\x18\x02 \x01(\bR\breadable\x12\x19\n" +
+	"\bnext_seq\x18\x03 \x01(\x04R\anextSeq\x12\x17\n" +
+	"\anext_at\x18\x04 \x01(\x03R\x06nextAt\"<\n" +
 	"\x11FeedRightsRequest\x12'\n" +
-	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId2\x8a\x02\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId2\xe7\x02\n" +
 	"\x04Feed\x12K\n" +
 	"\x04List\x12\x18.kith.v1.ListFeedRequest\x1a\x19.kith.v1.ListFeedResponse\"\x0e\x8a\xb5\x18\a\b\x01@\x01\xb0\x01\x01\x90\x02\x01\x12[\n" +
-	"\x04Head\x12\x18.kith.v1.FeedHeadRequest\x1a\x19.kith.v1.FeedHeadResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
+	"\x04Head\x12\x18.kith.v1.FeedHeadRequest\x1a\x19.kith.v1.FeedHeadResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12[\n" +
+	"\x04Walk\x12\x18.kith.v1.FeedWalkRequest\x1a\x19.kith.v1.FeedWalkResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12X\n" +
 	"\x06Rights\x12\x1a.kith.v1.FeedRightsRequest\x1a\x12.kith.v1.FeedPlace\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -393,32 +596,38 @@ func file_actors_feature_feed_feed_proto_rawDescGZIP() []byte {
 	return file_actors_feature_feed_feed_proto_rawDescData
 }
 
-var file_actors_feature_feed_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_actors_feature_feed_feed_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_actors_feature_feed_feed_proto_goTypes = []any{
 	(*ListFeedRequest)(nil),   // 0: kith.v1.ListFeedRequest
 	(*ListFeedResponse)(nil),  // 1: kith.v1.ListFeedResponse
 	(*FeedPlace)(nil),         // 2: kith.v1.FeedPlace
 	(*FeedHeadRequest)(nil),   // 3: kith.v1.FeedHeadRequest
 	(*FeedHeadResponse)(nil),  // 4: kith.v1.FeedHeadResponse
-	(*FeedRightsRequest)(nil), // 5: kith.v1.FeedRightsRequest
-	(*PostItem)(nil),          // 6: kith.v1.PostItem
-	(Right_Kind)(0),           // 7: kith.v1.Right.Kind
+	(*FeedWalkRequest)(nil),   // 5: kith.v1.FeedWalkRequest
+	(*FeedWalkResponse)(nil),  // 6: kith.v1.FeedWalkResponse
+	(*FeedStep)(nil),          // 7: kith.v1.FeedStep
+	(*FeedRightsRequest)(nil), // 8: kith.v1.FeedRightsRequest
+	(*PostItem)(nil),          // 9: kith.v1.PostItem
+	(Right_Kind)(0),           // 10: kith.v1.Right.Kind
 }
 var file_actors_feature_feed_feed_proto_depIdxs = []int32{
-	6, // 0: kith.v1.ListFeedResponse.posts:type_name -> kith.v1.PostItem
-	2, // 1: kith.v1.ListFeedResponse.places:type_name -> kith.v1.FeedPlace
-	7, // 2: kith.v1.FeedPlace.rights:type_name -> kith.v1.Right.Kind
-	0, // 3: kith.v1.Feed.List:input_type -> kith.v1.ListFeedRequest
-	3, // 4: kith.v1.Feed.Head:input_type -> kith.v1.FeedHeadRequest
-	5, // 5: kith.v1.Feed.Rights:input_type -> kith.v1.FeedRightsRequest
-	1, // 6: kith.v1.Feed.List:output_type -> kith.v1.ListFeedResponse
-	4, // 7: kith.v1.Feed.Head:output_type -> kith.v1.FeedHeadResponse
-	2, // 8: kith.v1.Feed.Rights:output_type -> kith.v1.FeedPlace
-	6, // [6:9] is the sub-list for method output_type
-	3, // [3:6] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	9,  // 0: kith.v1.ListFeedResponse.posts:type_name -> kith.v1.PostItem
+	2,  // 1: kith.v1.ListFeedResponse.places:type_name -> kith.v1.FeedPlace
+	10, // 2: kith.v1.FeedPlace.rights:type_name -> kith.v1.Right.Kind
+	7,  // 3: kith.v1.FeedWalkResponse.steps:type_name -> kith.v1.FeedStep
+	0,  // 4: kith.v1.Feed.List:input_type -> kith.v1.ListFeedRequest
+	3,  // 5: kith.v1.Feed.Head:input_type -> kith.v1.FeedHeadRequest
+	5,  // 6: kith.v1.Feed.Walk:input_type -> kith.v1.FeedWalkRequest
+	8,  // 7: kith.v1.Feed.Rights:input_type -> kith.v1.FeedRightsRequest
+	1,  // 8: kith.v1.Feed.List:output_type -> kith.v1.ListFeedResponse
+	4,  // 9: kith.v1.Feed.Head:output_type -> kith.v1.FeedHeadResponse
+	6,  // 10: kith.v1.Feed.Walk:output_type -> kith.v1.FeedWalkResponse
+	2,  // 11: kith.v1.Feed.Rights:output_type -> kith.v1.FeedPlace
+	8,  // [8:12] is the sub-list for method output_type
+	4,  // [4:8] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_feed_feed_proto_init() }
@@ -435,7 +644,7 @@ func file_actors_feature_feed_feed_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_feed_feed_proto_rawDesc), len(file_actors_feature_feed_feed_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

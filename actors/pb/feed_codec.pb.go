@@ -41,6 +41,28 @@ func (m *FeedHeadResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *FeedHeadResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *FeedHeadResponse) CloneVT() *FeedHeadResponse { return ProtoClone(m).(*FeedHeadResponse) }
 
+func (m *FeedWalkRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FeedWalkRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FeedWalkRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FeedWalkRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FeedWalkRequest) CloneVT() *FeedWalkRequest  { return ProtoClone(m).(*FeedWalkRequest) }
+
+func (m *FeedWalkResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *FeedWalkResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FeedWalkResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FeedWalkResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FeedWalkResponse) CloneVT() *FeedWalkResponse { return ProtoClone(m).(*FeedWalkResponse) }
+
+func (m *FeedStep) SizeVT() int                                  { return ProtoSize(m) }
+func (m *FeedStep) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *FeedStep) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *FeedStep) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *FeedStep) CloneVT() *FeedStep                           { return ProtoClone(m).(*FeedStep) }
+
 func (m *FeedRightsRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *FeedRightsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *FeedRightsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -247,6 +247,16 @@ func (m *DownloadMeetupResponse) CloneVT() *DownloadMeetupResponse {
 	return ProtoClone(m).(*DownloadMeetupResponse)
 }
 
+func (m *ListRestOfMeetupsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListRestOfMeetupsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListRestOfMeetupsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListRestOfMeetupsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListRestOfMeetupsRequest) CloneVT() *ListRestOfMeetupsRequest {
+	return ProtoClone(m).(*ListRestOfMeetupsRequest)
+}
+
 func (m *MaySeeAttendeeRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *MaySeeAttendeeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *MaySeeAttendeeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

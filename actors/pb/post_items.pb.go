@@ -522,7 +522,8 @@ func (x *MayReadPostRequest) GetKind() Readers_Kind {
 type MayReadPostResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // Content posted before this time stays hidden. Unix milliseconds.
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`                             // Content posted before this time stays hidden. Unix milliseconds.
+	AdultsOnly    bool                   `protobuf:"varint,3,opt,name=adults_only,json=adultsOnly,proto3" json:"adults_only,omitempty"` // Whether `yes` applies only if the reader is an adult.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -569,6 +570,13 @@ func (x *MayReadPostResponse) GetSince() int64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *MayReadPostResponse) GetAdultsOnly() bool {
+	if x != nil {
+		return x.AdultsOnly
+	}
+	return false
 }
 
 var File_actors_feature_posts_post_items_proto protoreflect.FileDescriptor
@@ -623,10 +631,12 @@ const file_actors_feature_posts_post_items_proto_rawDesc = "" +
 	"\x12MayReadPostRequest\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12)\n" +
-	"\x04kind\x18\x03 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\"=\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\"^\n" +
 	"\x13MayReadPostResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05sinceB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x1f\n" +
+	"\vadults_only\x18\x03 \x01(\bR\n" +
+	"adultsOnlyB\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_posts_post_items_proto_rawDescOnce sync.Once

@@ -2,6 +2,7 @@ package albums
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -46,24 +47,36 @@ func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, er
 // fill appends the albums with seqs in [from, before) to resp. Albums hidden from the caller do not affect
 // the cursor, so paging does not reveal them.
 func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsResponse, about, from, before uint64, limit int) {
+	readable := readableAlbums(v, reader, about, from, before, limit)
+	entity.Prefetch(v, readable, limit, func(a album) { a.view(v) })
 	rows, bytes := 0, 0
-	for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: before}) {
-		if key.Seq < from || key.Seq <= about {
-			return
-		}
-		if about != 0 && row.About != about {
-			continue
-		}
-		a, ok := read(v, reader, key.Seq)
-		if !ok {
-			continue
-		}
+	for a := range readable {
 		if len(resp.Albums) == limit || rows > readBatch || bytes > entity.MaxPageBytes/2 {
-			resp.Cursor = entity.Cursor(key.Seq + 1)
+			resp.Cursor = entity.Cursor(a.post.Seq + 1)
 			return
 		}
 		view, looked := a.view(v)
 		resp.Albums, rows, bytes = append(resp.Albums, view), rows+looked, bytes+entity.EncodedSize(view)
+	}
+}
+
+// readableAlbums yields the albums in [from, before) that reader may read, newest first. If about is not 0,
+// it yields only the albums about that post.
+func readableAlbums(v *entity.View, reader *conversation.Reader, about, from, before uint64, pageSize int) iter.Seq[album] {
+	matching := func(yield func(uint64, *pb.AlbumSettings) bool) {
+		for key, row := range albums.ScanBefore(v, pb.AlbumSettingsKey{Seq: before}) {
+			if key.Seq < from || key.Seq <= about || (about == 0 || row.About == about) && !yield(key.Seq, row) {
+				return
+			}
+		}
+	}
+	fetch := func(seq uint64, _ *pb.AlbumSettings) { reads(v, reader, seq) }
+	return func(yield func(album) bool) {
+		for seq := range entity.ReadAhead(v, matching, pageSize, conversation.MaxScanWindow, fetch) {
+			if a, ok := read(v, reader, seq); ok && !yield(a) {
+				return
+			}
+		}
 	}
 }
 
@@ -106,6 +119,7 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 		}
 	}
 	view.Items = uint32(len(shown))
+	entity.Prefetch(v, slices.Values(shown), previewAmong, func(one item) { a.Prefetch(one.AlbumEntry) })
 	for _, one := range shown[:min(len(shown), previewAmong)] {
 		if len(view.Preview) < previewItems && a.Sees(one.AlbumEntry) {
 			view.Preview = append(view.Preview, a.show(v, one))
@@ -130,7 +144,8 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 		return nil, err
 	}
 	resp, bytes := &pb.AlbumItemsResponse{}, 0
-	for key, entry := range conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after}) {
+	entries := conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after})
+	for key, entry := range entity.ReadAhead(v, entries, limit, maxItems, func(_ pb.AlbumEntryKey, entry *pb.AlbumEntry) { a.Prefetch(entry) }) {
 		more := a.reader.QueryCount() < maxVisibilityChecks
 		if req.PendingRemoval && (entry.RemovalRequestedAt == 0 || !a.canResolve(entry)) || more && !a.Sees(entry) {
 			continue

@@ -213,7 +213,7 @@ func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if !tx.Caller().IsTenant() {
 		above := conversation.ParentPostAccess(tx, tx.Caller().User)
 		thread.Members, widened = above.GetMembers(), above.GetWidened()
-		notifyConcerned(tx, thread, sent, above.GetAuthor())
+		notifyConcerned(tx, thread, sent, above)
 	}
 	indexComment(tx, tx.Head().Message, sent.ReplyTo, widened)
 	changed(tx, thread)

@@ -118,7 +118,8 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if err != nil {
 		return nil, err
 	}
-	keys, err := order(v, req)
+	scope := conversation.ThreadScope(v, above)
+	keys, err := order(v, scope, req)
 	if err != nil {
 		return nil, err
 	}
@@ -133,9 +134,9 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if resp.Total = thread.GetTotal(); resp.Total > 0 { // An empty thread's ID would reveal that a user opened the post.
 		resp.ThreadId = v.Self().ID
 	}
-	scope, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, defaultPage), maxPage))
+	limit := int(min(cmp.Or(req.Limit, defaultPage), maxPage))
 	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
-	for key := range keys {
+	for key := range entity.ReadAhead(v, keys, limit, scanBatch, prefetchComment(v, scope)) {
 		if looked++; looked > scanBatch || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "-" + entity.Cursor(last.Seq)
 			break
@@ -149,7 +150,7 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 }
 
 // order returns an iterator over the list that req selects, starting after its cursor.
-func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedCommentKey], error) {
+func order(v *entity.View, scope entity.ReadScope, req *pb.ListCommentsRequest) (iter.Seq2[pb.ListedCommentKey, *pb.ListedComment], error) {
 	last := pb.ListedCommentKey{List: req.Parent}
 	switch {
 	case pb.ListCommentsRequest_Order_name[int32(req.Order)] == "":
@@ -161,7 +162,7 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 	case req.Order == pb.ListCommentsRequest_LATEST:
 		last.Seq = math.MaxUint64
 	case req.From != 0 && req.Cursor == "":
-		last.Seq = placeBefore(v, req.From, req.Parent)
+		last.Seq = placeBefore(v, scope, req.From, req.Parent)
 	}
 	if req.Cursor != "" {
 		first, second, _ := strings.Cut(req.Cursor, "-")
@@ -176,9 +177,9 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 	if req.Order == pb.ListCommentsRequest_LATEST {
 		rows = listed.ScanBefore(v, last)
 	}
-	return func(yield func(pb.ListedCommentKey) bool) {
-		for key := range rows {
-			if key.List != last.List || !yield(key) {
+	return func(yield func(pb.ListedCommentKey, *pb.ListedComment) bool) {
+		for key, row := range rows {
+			if key.List != last.List || !yield(key, row) {
 				return
 			}
 		}
@@ -187,11 +188,11 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 
 // placeBefore returns the seq to scan after so that a page starts at the given comment or, in the
 // top-level list, at its parent. It returns 0 if the caller cannot read the comment.
-func placeBefore(v *entity.View, seq, parent uint64) uint64 {
+func placeBefore(v *entity.View, scope entity.ReadScope, seq, parent uint64) uint64 {
 	if !conversation.Comments.Has(v, pb.CommentKey{Seq: seq}) {
 		return 0
 	}
-	switch item := show(v, v.ReadScope(v.Caller()), seq); {
+	switch item := show(v, scope, seq); {
 	case item.Content == nil:
 	case item.Parent == parent:
 		return seq - 1
@@ -224,14 +225,25 @@ func show(v *entity.View, scope entity.ReadScope, seq uint64) *pb.CommentItem {
 	return item
 }
 
-func summary(v *entity.View, _ *pb.ThreadSummaryRequest) (*pb.ThreadSummaryResponse, error) {
+// prefetchComment returns a function that makes the asks of show in one round trip.
+func prefetchComment(v *entity.View, scope entity.ReadScope) func(pb.ListedCommentKey, *pb.ListedComment) {
+	return func(key pb.ListedCommentKey, _ *pb.ListedComment) {
+		if _, sent, err := conversation.MessageWithin(v, key.Seq, entity.FullScope); err == nil {
+			entity.Each(v, []uint64{key.Seq, sent.ReplyTo}, scope.Allows)
+		}
+	}
+}
+
+func summary(v *entity.View, req *pb.ThreadSummaryRequest) (*pb.ThreadSummaryResponse, error) {
 	thread, _ := threads.Get(v)
 	resp := &pb.ThreadSummaryResponse{Total: thread.GetTotal()}
 	if resp.Total == 0 {
 		return resp, nil
 	}
-	scope, looked := v.ReadScope(v.Caller()), 0
-	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byPopularity}) {
+	scope, looked := conversation.ThreadScope(v, req.Access), 0
+	latest := listed.ScanBefore(v, pb.ListedCommentKey{List: byPopularity})
+	entity.Prefetch2(v, latest, summaryWindow, prefetchComment(v, scope))
+	for key := range latest {
 		if item := show(v, scope, key.Seq); item.Content != nil {
 			resp.Latest = slices.Insert(resp.Latest, 0, item)
 		}

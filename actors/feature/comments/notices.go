@@ -53,16 +53,12 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 
 // notifyConcerned sends notices about a new comment to the mentioned users, the user being replied to and
 // the post's author. It skips non-members and users who cannot read the comment. It runs on the thread.
-func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, author string) {
-	info, me := conversation.Of(tx), tx.Caller().User
+func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, access *pb.PostAccessResponse) {
+	info, me, author := conversation.Of(tx), tx.Caller().User, access.GetAuthor()
 	var all []*pb.NotifyOfPostRequest
-	var above []*pb.PostAccessRequest
-	var shown []*pb.MayReadPostRequest
 	add := func(id string, why pb.PostNotice_Why) {
 		if id != "" && id != me && !slices.ContainsFunc(all, func(n *pb.NotifyOfPostRequest) bool { return n.UserId == id }) {
 			all = append(all, &pb.NotifyOfPostRequest{UserId: id, ConversationId: info.ParentId, Seq: info.Post, Why: why, Comment: tx.Head().Message})
-			above = append(above, &pb.PostAccessRequest{ConversationId: info.ParentId, Seq: info.Post, UserId: id})
-			shown = append(shown, &pb.MayReadPostRequest{Author: me, Reader: id, Kind: conversation.CommentReaders(conversation.ParentPostAccess(tx, me))})
 		}
 	}
 	for _, id := range mentionedIn(tx, sent) {
@@ -75,11 +71,24 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 		thread.NotifiedAt = tx.Now().UnixMilli()
 		add(author, pb.PostNotice_COMMENTED)
 	}
-	standings, row := entity.AskAll[*pb.PostAccessResponse](tx, above), &pb.NoticeRecipients{}
-	for i, said := range entity.AskAll[*pb.MayReadPostResponse](tx, shown) {
-		if said.Reply.GetYes() && standings[i].Reply.GetMember() {
+	recipients := entity.Each(tx, all, func(notice *pb.NotifyOfPostRequest) (theirs *pb.PostAccessResponse) {
+		reads := false
+		entity.Together(tx,
+			func() { theirs = conversation.ParentPostAccess(tx, notice.UserId) },
+			func() {
+				reads = conversation.AskAuthor(tx, me, notice.UserId, conversation.CommentReaders(access)).GetYes()
+			},
+		)
+		if !reads {
+			return nil
+		}
+		return theirs
+	})
+	row := &pb.NoticeRecipients{}
+	for i, recipient := range recipients {
+		if recipient.GetMember() {
 			conversation.Notify(tx, all[i])
-			row.Members = append(row.Members, standings[i].Reply.Number)
+			row.Members = append(row.Members, recipient.Number)
 		}
 	}
 	recordNotice(tx, row)

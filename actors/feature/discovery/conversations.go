@@ -49,7 +49,7 @@ func listingAt(v entity.Viewer, seq uint64) *listing {
 
 func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, error) {
 	l := listingAt(v, req.Seq)
-	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Filter) || !isDiscoverable(v, l.holder) || l.host != "" && !isDiscoverable(v, l.host) {
+	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Filter) || !l.isDiscoverable(v) {
 		return nil, errListingNotFound
 	}
 	if v.Caller().IsAnonymous() && !conversation.HasPublicPage(v) {
@@ -65,11 +65,16 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, err
 	return found, nil
 }
 
-// isDiscoverable reports whether content owned by holder may appear in results. Content of minors and
-// suspended users may not.
-func isDiscoverable(v *entity.View, holder string) bool {
-	they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: holder})
-	return err == nil && !they.Minor && !they.Suspended
+// isDiscoverable reports whether the listing may appear in results. It may not if its holder or host is a
+// minor or suspended.
+func (l *listing) isDiscoverable(v *entity.View) bool {
+	owners := []*pb.PersonStatusRequest{{UserId: l.holder}}
+	if l.host != "" {
+		owners = append(owners, &pb.PersonStatusRequest{UserId: l.host})
+	}
+	return !slices.ContainsFunc(entity.AskAll[*pb.PersonStatusResponse](v, owners), func(a entity.Answer[*pb.PersonStatusResponse]) bool {
+		return a.Err != nil || a.Reply.Minor || a.Reply.Suspended
+	})
 }
 
 func review(tx *entity.Tx, req *pb.ReviewListingsRequest) (*pb.ReviewListingsResponse, error) {

@@ -140,6 +140,7 @@ func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResp
 func pageOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint64) *pb.DiscoverResponse {
 	hits, through := hitsOf(v, s, kinds, after, readBatch)
 	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
+	entity.Prefetch(v, slices.Values(hits), readBatch, func(hit *pb.DirectoryHit) { read(v, hit.What, s.DiscoverRequest) })
 	for _, hit := range hits {
 		found := read(v, hit.What, s.DiscoverRequest)
 		if found == nil {
@@ -165,9 +166,12 @@ func hitsOf(v *entity.View, s *query, kinds []pb.DiscoveryItem_Kind, after uint6
 		each = append(each, &pb.DirectoryKeys{Keys: s.keys(v, kind)})
 	}
 	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.DiscoveryItem_MEETUP
+	scans := make([]*pb.ScanDirectoryRequest, directoryShards)
 	for shard := range uint32(directoryShards) {
-		// Skip a damaged shard.
-		said, _ := entity.Ask[*pb.ScanDirectoryResponse](v, &pb.ScanDirectoryRequest{Shard: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
+		scans[shard] = &pb.ScanDirectoryRequest{Shard: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime}
+	}
+	for _, answer := range entity.AskAll[*pb.ScanDirectoryResponse](v, scans) {
+		said := answer.Reply // nil for a damaged shard, which is skipped
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.DirectoryHit) int { return cmp.Compare(a.Place, b.Place) })
@@ -187,6 +191,5 @@ func read(v *entity.View, what *pb.DirectoryRef, s *pb.DiscoverRequest) *pb.Disc
 	if what.User != 0 {
 		ask = &pb.ShowDiscoveredPageRequest{User: what.User, Filter: s}
 	}
-	found, _ := entity.Ask[*pb.DiscoveryItem](v, ask) // An error means that the item is hidden.
-	return found
+	return entity.AskOptional[*pb.DiscoveryItem](v, ask) // A rejection means that the item is hidden.
 }

@@ -94,8 +94,8 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryI
 		return nil, errListingNotFound
 	}
 	caller, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User, Towards: l.holder})
-	card, _ := entity.Ask[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // On error, the page is hidden.
-	person := card.GetPerson()
+	card := entity.AskOptional[*pb.CardResponse](v, &pb.CardRequest{UserId: l.holder}) // On error, the page is hidden.
+	person := card.GetPerson().CloneVT()
 	if may := user.May(v, user.Requester{Caller: v.Caller()}, pb.PrivacyAction_SEE_BIO); !may.Allowed && may.Reason == pb.Reason_EXCEPTION {
 		l.tags, l.area = nil, "" // An exception that hides the bio also hides the tags and district.
 	}

@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"cmp"
 	"slices"
 
 	"kith/actors/entity"
@@ -38,24 +39,23 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 	for _, row := range dismissed.Scan(tx, nil) {
 		ask.Dismissed = append(ask.Dismissed, row)
 	}
-	ask.Dismissed = append(ask.Dismissed, hiddenTribes(tx)...)
+	addOwnTribes(tx, ask)
 	spend(tx)
 	return entity.Ask[*pb.RecommendResponse](tx, ask)
 }
 
-// hiddenTribes returns the user's hidden tribes as dismissals, so that their names never appear as the
-// reason for a recommendation.
-func hiddenTribes(v entity.Viewer) (all []*pb.Dismissal) {
-	left := maxOwnTribes
+// addOwnTribes adds the user's tribes to req. It also dismisses the hidden ones, so that their names never
+// appear as the reason for a recommendation.
+func addOwnTribes(v entity.Viewer, req *pb.PickRecommendedRequest) {
 	for key := range user.Tribes.Scan(v, nil) {
-		if left--; left < 0 {
+		if len(req.TribeIds) == maxOwnTribes {
 			break
 		}
+		req.TribeIds = append(req.TribeIds, key.Conversation)
 		if d, _ := user.Dialogs.Get(v, pb.DialogKey(key)); d.GetSettings().GetHidden() {
-			all = append(all, &pb.Dismissal{ConversationId: key.Conversation})
+			req.Dismissed = append(req.Dismissed, &pb.Dismissal{ConversationId: key.Conversation})
 		}
 	}
-	return all
 }
 
 func requireConsent(tx *entity.Tx) error {
@@ -109,19 +109,23 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 		p.passed[pb.DismissalKey{Conversation: row.ConversationId, Post: row.Seq}] = true
 	}
 	var err error
-	v.Unlimited(func() { err = p.fill(req.District) }) // The work is capped, but can exceed the smallest policy's budget.
+	v.Unlimited(func() { err = p.fill(req) }) // The work is capped, but can exceed the smallest policy's budget.
 	return &p.resp, err
 }
 
-func (p *recommender) fill(district string) error {
-	leads := p.sources(district)
-	for _, l := range leads {
+func (p *recommender) fill(req *pb.PickRecommendedRequest) error {
+	leads := p.sources(req.District, req.TribeIds)
+	errs := entity.Each(p, leads, func(l *candidateSource) error {
 		s, err := parseQuery(l.request)
-		if err != nil {
-			return err
+		if err == nil {
+			l.hits, _ = hitsOf(p.View, s, []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_MEETUP}, 0, hitsPerSource)
 		}
-		l.hits, _ = hitsOf(p.View, s, []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_MEETUP}, 0, hitsPerSource)
+		return err
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return err
 	}
+	entity.Prefetch(p.View, slices.Values(leads), maxSources, p.prefetch)
 	for more := true; more; {
 		more = false
 		for _, l := range leads {
@@ -133,20 +137,24 @@ func (p *recommender) fill(district string) error {
 
 // sources returns the searches to run for the caller. It interleaves tribe tags, areas and interests, so
 // that no category crowds out the rest.
-func (p *recommender) sources(district string) (all []*candidateSource) {
+func (p *recommender) sources(district string, tribeIDs []uint64) (all []*candidateSource) {
 	var near, tags, interests []*candidateSource
 	if district != "" {
 		near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
 	}
-	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // On error, use the remaining sources.
+	var own []*pb.GetTribeResponse
+	var chosen *pb.GetInterestsResponse
+	entity.Together(p,
+		func() { own = entity.Each(p, tribeIDs, p.tribe) },
+		func() { chosen = entity.AskOptional[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}) },
+	)
 	shared := map[string]int{}
-	for _, card := range own.GetTribes() {
-		key := pb.DismissalKey{Conversation: card.ConversationId}
-		if p.passed[key] {
+	for _, t := range own {
+		key := pb.DismissalKey{Conversation: t.GetConversationId()}
+		if p.passed[key] || t.GetRole() == pb.Role_ROLE_UNSPECIFIED { // The user may have just left.
 			continue
 		}
 		p.passed[key] = true
-		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // On error, skip this tribe.
 		for _, tag := range t.GetTags() {
 			shared[tag]++
 			tags = append(tags, &candidateSource{reason: pb.Recommendation_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
@@ -156,8 +164,8 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 		}
 	}
 	slices.SortStableFunc(tags, func(a, b *candidateSource) int { return shared[b.request.Tag] - shared[a.request.Tag] })
-	if said, err := entity.Ask[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}); err == nil && !said.Paused {
-		for _, tag := range said.Tags {
+	if !chosen.GetPaused() {
+		for _, tag := range chosen.GetTags() {
 			interests = append(interests, &candidateSource{reason: pb.Recommendation_INTEREST, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 	}
@@ -173,6 +181,22 @@ func (p *recommender) sources(district string) (all []*candidateSource) {
 		}
 	}
 	return all
+}
+
+func (p *recommender) tribe(id uint64) *pb.GetTribeResponse {
+	return entity.AskOptional[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: id})
+}
+
+// prefetch makes all asks that next may need for l.
+func (p *recommender) prefetch(l *candidateSource) {
+	found := entity.Each(p, l.hits, func(hit *pb.DirectoryHit) *pb.DiscoveryItem {
+		if !p.wants(hit.What.ConversationId, hit.What.Seq) {
+			return nil
+		}
+		return read(p.View, hit.What, l.request)
+	})
+	tribes := slices.DeleteFunc(found, func(item *pb.DiscoveryItem) bool { return item.GetKind() != pb.DiscoveryItem_TRIBE || item.Joined })
+	entity.Each(p, tribes[:min(len(tribes), maxPosts)], p.latestPosts)
 }
 
 // next adds the next usable hit from l to the response, and reports whether there was one.
@@ -212,10 +236,14 @@ func (p *recommender) addPost(l *candidateSource, tribe *pb.DiscoveryItem) {
 		return
 	}
 	p.posts++
-	list, _ := entity.Ask[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}) // On error, recommend only the tribe.
-	for _, post := range list.GetPosts() {
+	for _, post := range p.latestPosts(tribe) {
 		if post.Readers.Kind == pb.Readers_PUBLIC && post.By != p.Caller().User && p.wants(post.ConversationId, post.Seq) {
 			p.add(l, &pb.DiscoveryItem{Kind: pb.DiscoveryItem_POST, ConversationId: post.ConversationId, Seq: post.Seq, Post: post})
 		}
 	}
+}
+
+// latestPosts returns at most one post.
+func (p *recommender) latestPosts(tribe *pb.DiscoveryItem) []*pb.PostItem {
+	return entity.AskOptional[*pb.ListPostsResponse](p, &pb.ListPostsRequest{ConversationId: tribe.ConversationId, Limit: 1}).GetPosts()
 }

@@ -157,8 +157,9 @@ func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResp
 	}
 	var ids []string
 	ids, resp.Cursor = user.TakePeople(known.ScanAfter(v, nil, pb.EncounterKey{User: after}), limit, func(k pb.EncounterKey) uint64 { return k.User })
-	for _, id := range ids {
-		if row := shared(v, v.Person(id)); row != nil {
+	rows := entity.Each(v, ids, func(id string) *pb.Encounter { return shared(v, v.Person(id)) })
+	for i, id := range ids {
+		if row := rows[i]; row != nil {
 			part := meeting.PartOf(time.UnixMilli(row.At))
 			resp.People = append(resp.People, &pb.MetPerson{UserId: id, Part: uint32(part), Waved: row.Waved, Both: row.Waved && row.WavedAtMe})
 		}
@@ -173,7 +174,7 @@ func shared(v *entity.View, other entity.Caller) *pb.Encounter {
 	if row == nil || !wants(v, other) {
 		return nil
 	}
-	if said, _ := entity.Ask[*pb.MayMeetResponse](v, &pb.MayMeetRequest{UserId: other.User, OtherId: v.Caller().User}); !said.GetKnows() {
+	if said := entity.AskOptional[*pb.MayMeetResponse](v, &pb.MayMeetRequest{UserId: other.User, OtherId: v.Caller().User}); !said.GetKnows() {
 		return nil
 	}
 	return row

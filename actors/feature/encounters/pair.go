@@ -60,8 +60,7 @@ func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	if !wants(&tx.View, other) {
 		return false
 	}
-	said, _ := entity.Ask[*pb.MayMeetResponse](tx, &pb.MayMeetRequest{UserId: other.User, OtherId: user.Accounts.Edit(tx).UserId})
-	return said.GetYes()
+	return entity.AskOptional[*pb.MayMeetResponse](tx, &pb.MayMeetRequest{UserId: other.User, OtherId: user.Accounts.Edit(tx).UserId}).GetYes()
 }
 
 // weekStats returns the number of days on which the pair met in the week up to and including the given

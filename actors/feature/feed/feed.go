@@ -1,8 +1,8 @@
 // Package feed merges the posts of a user's tribes and followed pages in chronological order.
 //
 // It uses fan-out on read and stores nothing, so a post to five million followers is one row. A
-// query asks each source for the position of its next post, then loads the latest posts with
-// Posts.Get, which checks visibility.
+// query asks each source for the position of its next post, merges the readable posts (merge.go), and
+// loads them with Posts.Get, which checks visibility again.
 package feed
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 // Feature is the feed.
-var Feature = entity.Feature{Name: "feed", Parts: []entity.Part{entity.Query(list), entity.Query(head), entity.Query(rights)}}
+var Feature = entity.Feature{Name: "feed", Parts: []entity.Part{entity.Query(list), entity.Query(head), entity.Query(walk), entity.Query(rights)}}
 
 const (
 	// maxPosts is the default and maximum page size.
@@ -29,6 +29,8 @@ const (
 	// hidden posts.
 	maxConsecutiveMisses = 3
 	skipCost             = 4
+	// maxSkippedSeqs limits the seqs that one skip passes.
+	maxSkippedSeqs = 2200
 	// maxSources limits the tribes and pages in a feed. Reading 1,000 sources takes about 30 ms.
 	maxSources = 1000
 )
@@ -51,63 +53,46 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ListFeedResponse{}
-	var next []position // the next post of each source, oldest first
 	places, all := sourcesOf(v)
-	for _, id := range places {
-		if s := nextPost(v, id, last); s.seq != 0 {
-			next = append(next, s)
-		}
-	}
-	slices.SortFunc(next, earliestFirst)
-	limit := int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
-	v.Unlimited(func() { last, next = fill(v, resp, next, limit) }) // Hidden posts and comments make the number of asks unpredictable.
-	if resp.Partial = !all; len(next) > 0 {
-		resp.Cursor = entity.JoinCursor(uint64(last.at), last.source, last.seq)
-	}
+	heads := entity.Each(v, places, func(id uint64) position { return nextPost(v, id, last) })
+	resp, limit := &pb.ListFeedResponse{Partial: !all}, int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
+	v.Unlimited(func() { // Hidden posts and comments make the number of asks unpredictable.
+		var page []position
+		page, resp.Cursor = merge(v, heads, limit)
+		load(v, resp, page)
+	})
 	return resp, nil
 }
 
-// fill appends posts to resp. It returns the last position that it examined, and the next position of each
-// remaining source.
-func fill(v *entity.View, resp *pb.ListFeedResponse, next []position, limit int) (last position, rest []position) {
-	// A typical post needs up to 10 asks: for the post, its author, its comments, their authors and the
-	// next post.
-	left, missed := min(scanBatch, entity.QueryAsks.Of(v)/20), map[uint64]int{}
-	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
-		last, next = next[len(next)-1], next[:len(next)-1]
-		from := last
-		// An error means that the post is hidden or its source is corrupt. Neither should fail the whole
-		// feed.
-		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.source, Seq: last.seq}); err == nil {
-			add(v, resp, got.Post)
-			bytes, missed[last.source] = bytes+entity.EncodedSize(got.Post), 0
-		} else if missed[last.source]++; missed[last.source] >= maxConsecutiveMisses {
-			from.seq, left = skipHidden(v, last), left-skipCost
+// load appends the posts at the given positions to resp. If they do not all fit, it moves the cursor back.
+func load(v *entity.View, resp *pb.ListFeedResponse, page []position) {
+	entity.Prefetch(v, slices.Values(page), len(page), func(p position) {
+		entity.Together(v, func() { postAt(v, p) }, func() { placeOf(v, p.source) })
+	})
+	bytes := 0
+	for i, p := range page {
+		if bytes >= entity.MaxPageBytes/2 {
+			resp.Cursor = page[i-1].cursor()
+			return
 		}
-		if s := nextPost(v, last.source, from); s.seq != 0 {
-			i, _ := slices.BinarySearchFunc(next, s, earliestFirst)
-			next = slices.Insert(next, i, s)
+		if post := postAt(v, p); post != nil {
+			add(v, resp, post)
+			bytes += entity.EncodedSize(post)
 		}
 	}
-	return last, next
 }
 
-// skipHidden skips up to 2,200 posts that are hidden from the caller, and returns the seq before which to
-// resume reading the source.
-func skipHidden(v *entity.View, from position) uint64 {
-	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.source, Cursor: entity.Cursor(from.seq), Limit: 1})
-	if err != nil {
-		return from.seq
-	}
-	if len(list.Posts) > 0 {
-		return list.Posts[0].Seq + 1
-	}
-	if before, ok := entity.SplitCursor(list.Cursor, 1); ok {
-		return before[0]
-	}
-	return 1 // The source has no more posts.
+// postAt returns nil if the post is hidden or damaged, which should not fail the whole feed.
+func postAt(v *entity.View, p position) *pb.PostItem {
+	return entity.AskOptional[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: p.source, Seq: p.seq}).GetPost()
 }
+
+// placeOf returns nil if the user has just left the source.
+func placeOf(v *entity.View, source uint64) *pb.FeedPlace {
+	return entity.AskOptional[*pb.FeedPlace](v, &pb.FeedRightsRequest{ConversationId: source})
+}
+
+func (p position) cursor() string { return entity.JoinCursor(uint64(p.at), p.source, p.seq) }
 
 func parseCursor(cursor string) (position, error) {
 	if cursor == "" {
@@ -155,7 +140,7 @@ func nextPost(v *entity.View, place uint64, last position) position {
 	} else if place > last.source {
 		ask.At--
 	}
-	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)               // Treat a corrupt source as empty.
+	said := entity.AskOptional[*pb.FeedHeadResponse](v, ask)          // Treat a corrupt source as empty.
 	return position{min(said.GetAt(), last.at), place, said.GetSeq()} // The clock may have been set back between two posts.
 }
 
@@ -164,7 +149,7 @@ func add(v *entity.View, resp *pb.ListFeedResponse, post *pb.PostItem) {
 	if slices.ContainsFunc(resp.Places, func(p *pb.FeedPlace) bool { return p.ConversationId == post.ConversationId }) {
 		return
 	}
-	if place, err := entity.Ask[*pb.FeedPlace](v, &pb.FeedRightsRequest{ConversationId: post.ConversationId}); err == nil { // Fails if the user has just left.
+	if place := placeOf(v, post.ConversationId); place != nil {
 		resp.Places = append(resp.Places, place)
 	}
 }

@@ -193,7 +193,7 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 		return resp, nil
 	}
 	from := conversation.ScanWindowStart(v, before)
-	v.Unlimited(func() { fill(v, scope, resp, attachmentsIn(v, scope, from, before), limit, math.MaxInt) })
+	v.Unlimited(func() { fill(v, scope, resp, attachmentsIn(v, scope, from, before), limit, conversation.MaxScanWindow) })
 	if resp.Before == 0 && len(scope.Intervals) > 0 && from > scope.Intervals[0].From {
 		resp.Before = from
 	}
@@ -220,7 +220,8 @@ func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) 
 // fill adds up to limit visible messages to resp. The parameter most limits the rows scanned.
 func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.MessageFiles], limit, most int) {
 	looked, bytes := 0, 0
-	for seq, row := range all {
+	fetch := func(seq uint64, _ *pb.MessageFiles) { v.PrefetchVisible(scope, v.EventsAt(seq), 1) }
+	for seq, row := range entity.ReadAhead(v, all, limit, most, fetch) {
 		if looked++; looked <= most && !scope.Allows(seq) {
 			continue // Skip even on a full page, or the cursor would reveal that a hidden post has files.
 		}

@@ -29,6 +29,13 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 		return nil, entity.ErrTooManyItems.With("user_ids", maxCardsPerCall)
 	}
 	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.NewReader(v, v.Caller())
+	if !moderator {
+		entity.Prefetch(v, slices.Values(req.UserIds), maxCardsPerCall, func(id string) {
+			if m, here := conversation.Member(v, id); here && conversation.Attributes.Has(v, pb.MemberAttributesKey{Member: m.Number}) {
+				reader.PrefetchUser(id)
+			}
+		})
+	}
 	for i, id := range req.UserIds {
 		m, here := conversation.Member(v, id)
 		if !here || slices.Contains(req.UserIds[:i], id) || m.Number != me.Number && !conversation.SeesMembers(v, me) && !conversation.SeesMembers(v, m) {

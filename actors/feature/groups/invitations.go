@@ -116,12 +116,13 @@ func inviters(v entity.Viewer) []uint32 {
 // INVITE right and must not have blocked the caller. For a minor, the invitation must also have been
 // delivered.
 func isInvited(v entity.Viewer) bool {
-	var each []*pb.PersonStatusRequest
-	for _, number := range inviters(v) {
+	each := entity.Each(v, inviters(v), func(number uint32) *pb.PersonStatusRequest {
 		if m, _ := conversation.Member(v, conversation.Name(v, number)); conversation.Can(v, m, pb.Right_INVITE) {
-			each = append(each, &pb.PersonStatusRequest{UserId: m.UserId})
+			return &pb.PersonStatusRequest{UserId: m.UserId}
 		}
-	}
+		return nil
+	})
+	each = slices.DeleteFunc(each, func(req *pb.PersonStatusRequest) bool { return req == nil })
 	if len(each) == 0 {
 		return false
 	}
@@ -134,7 +135,7 @@ func isInvited(v entity.Viewer) bool {
 // hasReceived reports whether the invitation is in the caller's own list. The conversation's row does not
 // show whether it was dropped on delivery or after an age correction.
 func hasReceived(v entity.Viewer) bool {
-	theirs, _ := entity.Ask[*pb.InvitationsResponse](v, &pb.InvitationsRequest{}) // Treat an error as no invitation.
+	theirs := entity.AskOptional[*pb.InvitationsResponse](v, &pb.InvitationsRequest{}) // Treat an error as no invitation.
 	return slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == v.Self().ID })
 }
 

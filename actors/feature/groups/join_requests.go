@@ -186,14 +186,14 @@ func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoin
 	}
 	page, cursor := entity.TakePage(open, min(limit, requestsBatch), func(k pb.ApplicantKey) uint64 { return k.User })
 	resp := &pb.ListJoinRequestsResponse{Cursor: cursor}
-	for _, row := range page {
+	resp.Requests = entity.Each(v, page, func(row *pb.Applicant) *pb.JoinRequestItem {
 		link, _ := links.Get(v, pb.InviteLinkKey{Id: row.Link})
 		item := &pb.JoinRequestItem{UserId: row.UserId, At: row.At, LinkName: link.GetName()}
 		if row.Text != "" && mayContact(v, row.UserId, me) {
 			item.Text = row.Text
 		}
-		resp.Requests = append(resp.Requests, item)
-	}
+		return item
+	})
 	return resp, nil
 }
 

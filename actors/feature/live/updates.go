@@ -186,15 +186,15 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, scope := &pb.ListLiveResponse{}, v.ReadScope(v.Caller())
-	for _, s := range all(v) {
+	scope := v.ReadScope(v.Caller())
+	items := entity.Each(v, all(v), func(s share) *pb.LiveItem {
 		if s.isExpired(v) || !scope.Allows(s.Seq) && s.Member != me.Number { // Senders see their share even after deleting the message for themselves.
-			continue
+			return nil
 		}
 		question := s.viewersRequest(v, me.UserId)
-		said, _ := entity.Ask[*pb.LiveViewersResponse](v, question) // On error, the share is hidden.
+		said := entity.AskOptional[*pb.LiveViewersResponse](v, question) // On error, the share is hidden.
 		if !said.GetLasts() {
-			continue
+			return nil
 		}
 		item := &pb.LiveItem{Seq: s.Seq, UserId: question.UserId, Until: s.row.Until}
 		if len(said.Users) > 0 && s.isRecipient(me) {
@@ -203,9 +203,9 @@ func list(v *entity.View, _ *pb.ListLiveRequest) (*pb.ListLiveResponse, error) {
 		if s.Member == me.Number {
 			item.NearM, item.Unseen = s.row.NearM, s.hiddenFromAll(v, me)
 		}
-		resp.Live = append(resp.Live, item)
-	}
-	return resp, nil
+		return item
+	})
+	return &pb.ListLiveResponse{Live: slices.DeleteFunc(items, func(item *pb.LiveItem) bool { return item == nil })}, nil
 }
 
 // hiddenFromAll reports whether the sender's own rules exclude every recipient. In a direct conversation,
@@ -218,6 +218,6 @@ func (s share) hiddenFromAll(v *entity.View, sender *pb.Member) bool {
 	if len(others) == 0 {
 		return false
 	}
-	said, _ := entity.Ask[*pb.LiveViewersResponse](v, s.viewersRequest(v, others...))
+	said := entity.AskOptional[*pb.LiveViewersResponse](v, s.viewersRequest(v, others...))
 	return said.GetLasts() && len(said.Users) == 0
 }

@@ -3,6 +3,7 @@ package meetups
 import (
 	"cmp"
 	"encoding/base32"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,26 +47,30 @@ func attendees(v *entity.View, req *pb.MeetupAttendeesRequest) (*pb.MeetupAttend
 		return nil, err
 	}
 	resp := &pb.MeetupAttendeesResponse{}
+	var members []uint32
 	for key, ticket := range tickets.ScanAfter(v, d.withState(state), d.ticketKey(state, after)) {
 		if limit--; limit < 0 {
 			resp.Cursor = entity.Cursor(after)
 			break
 		}
-		after = key.Ticket
-		row, id := d.answerOf(v, ticket.Member), conversation.Name(v, ticket.Member)
-		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && isAttendeeVisible(v, id)) {
-			resp.People = append(resp.People, &pb.Attendee{UserId: id, Guests: row.GetGuests(), Arrived: organises && row.GetArrived()})
-		}
+		after, members = key.Ticket, append(members, ticket.Member)
 	}
+	people := entity.Each(v, members, func(member uint32) *pb.Attendee {
+		row, id := d.answerOf(v, member), conversation.Name(v, member)
+		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && isAttendeeVisible(v, id)) {
+			return &pb.Attendee{UserId: id, Guests: row.GetGuests(), Arrived: organises && row.GetArrived()}
+		}
+		return nil
+	})
+	resp.People = slices.DeleteFunc(people, func(a *pb.Attendee) bool { return a == nil })
 	return resp, nil
 }
 
 // isAttendeeVisible reports whether an attendee lets the caller see them. It returns false if the ask
-// fails.
+// is rejected.
 func isAttendeeVisible(v *entity.View, id string) bool {
 	seen := func(acquainted bool) bool {
-		said, _ := entity.Ask[*pb.MaySeeAttendeeResponse](v, &pb.MaySeeAttendeeRequest{UserId: id, Acquainted: acquainted})
-		return said.GetYes()
+		return entity.AskOptional[*pb.MaySeeAttendeeResponse](v, &pb.MaySeeAttendeeRequest{UserId: id, Acquainted: acquainted}).GetYes()
 	}
 	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most profiles are public, so try the cheaper check first.
 }

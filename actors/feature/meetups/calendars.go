@@ -119,8 +119,14 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 		return nil, err
 	}
 	// Put the user's own dates first, so that other dates cannot crowd them out.
-	mine, err := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
-	others, err2 := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage})
+	var mine, others []*pb.MeetupItem
+	var err2 error
+	entity.Together(v,
+		func() {
+			mine, err = recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
+		},
+		func() { others, err2 = recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage}) },
+	)
 	others = slices.DeleteFunc(others, func(item *pb.MeetupItem) bool {
 		return slices.ContainsFunc(mine, func(own *pb.MeetupItem) bool { return own.Seq == item.Seq && own.Date == item.Date })
 	})
@@ -129,15 +135,16 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 
 // recent returns the upcoming dates that the requests select. It includes recently ended dates if
 // everything fits in a feed.
-func recent(v *entity.View, each ...*pb.ListMeetupsRequest) (all []*pb.MeetupItem, err error) {
-	for _, past := range []bool{true, false} {
-		for _, one := range each {
-			one.Recent = past
-		}
-		var full bool
-		if all, full, err = collect(v, each, maxCalendarDates); !full || all[0].StartsAt > v.Now().UnixMilli() {
-			break
-		}
+func recent(v *entity.View, each ...*pb.ListMeetupsRequest) ([]*pb.MeetupItem, error) {
+	withPast := make([]*pb.ListMeetupsRequest, len(each))
+	for i, one := range each {
+		withPast[i] = one.CloneVT()
+		withPast[i].Recent = true
+	}
+	entity.PrefetchTogether(v, func() { collect(v, withPast, maxCalendarDates) }, func() { collect(v, each, maxCalendarDates) })
+	all, full, err := collect(v, withPast, maxCalendarDates)
+	if full && all[0].StartsAt <= v.Now().UnixMilli() {
+		all, _, err = collect(v, each, maxCalendarDates)
 	}
 	return all, err
 }

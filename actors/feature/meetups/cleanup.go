@@ -83,16 +83,30 @@ func applyBlock(tx *entity.Tx, req *pb.ApplyMeetupBlockRequest) (*pb.ApplyMeetup
 	if me == nil || other == nil {
 		return &pb.ApplyMeetupBlockResponse{}, nil
 	}
-	for _, pair := range [][2]*pb.Member{{me, other}, {other, me}} {
-		guest, organiser := pair[0], pair[1]
-		reader := conversation.NewReader(tx, tx.Person(guest.UserId))
-		for _, d := range answeredBy(tx, guest.Number, false) {
-			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.CanRead(post) && d.of.mayAttend(tx, reader)) {
-				d.releaseSeat(tx, guest.Number)
-			}
-		}
+	var mine, theirs []date
+	entity.Together(tx, func() { mine = lostDates(tx, me, other) }, func() { theirs = lostDates(tx, other, me) })
+	for _, d := range mine {
+		d.releaseSeat(tx, me.Number)
+	}
+	for _, d := range theirs {
+		d.releaseSeat(tx, other.Number)
 	}
 	return &pb.ApplyMeetupBlockResponse{}, nil
+}
+
+// lostDates returns the organizer's dates for which guest has an RSVP, but which guest may no longer attend.
+func lostDates(tx *entity.Tx, guest, organizer *pb.Member) (lost []date) {
+	reader, dates := conversation.NewReader(tx, tx.Person(guest.UserId)), answeredBy(tx, guest.Number, false)
+	barred := entity.Each(tx, dates, func(d date) bool {
+		post := tx.Event(d.of.seq)
+		return d.of.Organiser == organizer.Number && post != nil && !(reader.CanRead(post) && d.of.mayAttend(tx, reader))
+	})
+	for i, d := range dates {
+		if barred[i] {
+			lost = append(lost, d)
+		}
+	}
+	return lost
 }
 
 // answeredBy returns the dates for which a member has an RSVP. If turnedAway is true, it includes dates

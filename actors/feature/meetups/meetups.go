@@ -31,6 +31,7 @@ var Feature = entity.Feature{Name: "meetups", Parts: []entity.Part{
 	entity.Command(cancel),
 	entity.Query(get),
 	entity.Query(list),
+	entity.Query(listRest),
 	entity.Query(mine),
 
 	entity.Command(answer),

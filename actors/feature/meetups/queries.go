@@ -20,6 +20,7 @@ const (
 )
 
 func get(v *entity.View, req *pb.GetMeetupRequest) (*pb.GetMeetupResponse, error) {
+	prefetch(v, []uint64{req.Seq})
 	post, g, err := find(v, req.Seq)
 	if err != nil {
 		return nil, err
@@ -71,6 +72,22 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	return item
 }
 
+// prefetch prefetches the asks for reading and showing the meetups at seqs, in one round trip.
+func prefetch(v *entity.View, seqs []uint64) {
+	entity.Prefetch(v, slices.Values(seqs), len(seqs), func(seq uint64) {
+		post, reader := v.Event(seq), conversation.NewReader(v, v.Caller())
+		if post == nil || post.By == "" {
+			return
+		}
+		entity.Together(v,
+			func() { reader.CanRead(post) },
+			func() { isProtectedMinor(v, post.By) },
+			func() { reader.CanSeeUser(post.By) }, // This and the next one also cover mayReceiveAddress.
+			func() { conversation.NewReader(v, v.Person(post.By)).CanSeeUser(v.Caller().User) },
+		)
+	})
+}
+
 // isProtectedMinor reports whether a meetup's location must be hidden because the organizer is a minor who
 // does not know the caller, and the tribe is discoverable. This can happen when a hidden tribe later
 // becomes visible.
@@ -98,6 +115,18 @@ func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 }
 
 func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, error) {
+	return listPage(v, req, maxPage, entity.MaxPageBytes/2, entity.EncodedSize)
+}
+
+func listRest(v *entity.View, req *pb.ListRestOfMeetupsRequest) (resp *pb.ListMeetupsResponse, err error) {
+	v.Unlimited(func() { // A calendar feed can exceed the smallest policy's budget.
+		resp, err = listPage(v, cmp.Or(req.List, &pb.ListMeetupsRequest{}), maxCalendarDates, maxCalendarBytes, entity.Message.SizeVT)
+	})
+	return resp, err
+}
+
+// listPage returns a page that ends after maxDates, or once the sizes of its items exceed maxBytes.
+func listPage(v *entity.View, req *pb.ListMeetupsRequest, maxDates uint32, maxBytes int, size func(entity.Message) int) (*pb.ListMeetupsResponse, error) {
 	after, ok := entity.SplitCursor(req.Cursor, len(date{Meetup_Date: &pb.Meetup_Date{}}.position()))
 	if req.Cursor != "" && !ok {
 		return nil, entity.ErrInvalidCursor
@@ -106,7 +135,7 @@ func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, 
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
-	limit, bytes := int(min(cmp.Or(req.Limit, defaultPage), maxPage)), 0
+	limit, bytes := int(min(cmp.Or(req.Limit, defaultPage), maxDates)), 0
 	posts := map[uint64]*entity.Event{} // nil if the reader cannot read the post
 	for _, d := range candidates(v, req, reader.Member().GetNumber()) {
 		if slices.Compare(d.position(), after) <= 0 {
@@ -122,12 +151,12 @@ func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, 
 		if post == nil {
 			continue
 		}
-		if len(resp.Meetups) == limit || bytes > entity.MaxPageBytes/2 {
+		if len(resp.Meetups) == limit || bytes > maxBytes {
 			resp.Cursor = entity.JoinCursor(after...)
 			break
 		}
 		item := d.show(v, reader, post, placesInList)
-		resp.Meetups, bytes, after = append(resp.Meetups, item), bytes+entity.EncodedSize(item), d.position()
+		resp.Meetups, bytes, after = append(resp.Meetups, item), bytes+size(item), d.position()
 	}
 	return resp, nil
 }
@@ -135,7 +164,8 @@ func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, 
 // position returns the date's sort key in lists.
 func (d date) position() []uint64 { return []uint64{uint64(d.StartsAt), d.of.seq, uint64(d.number)} }
 
-// candidates returns the dates that match req, sorted, without checking access.
+// candidates returns the dates that match req, sorted. It prefetches the access checks, but does not
+// apply them.
 func candidates(v *entity.View, req *pb.ListMeetupsRequest, member uint32) (dates []date) {
 	answered := map[uint64][]uint32{}
 	if req.Mine {
@@ -153,6 +183,7 @@ func candidates(v *entity.View, req *pb.ListMeetupsRequest, member uint32) (date
 			}
 		}
 	}
+	prefetch(v, seqs)
 	for _, seq := range seqs {
 		g, _ := load(v, seq)
 		for i := range uint32(len(g.GetDates())) {
@@ -188,12 +219,10 @@ func ofAllTribes(v *entity.View) (each []*pb.ListMeetupsRequest) {
 
 // collect merges the results of several List requests, and returns up to most of the earliest dates. full
 // reports whether the count or size limit was reached. If a tribe fails, collect returns the other results
-// along with the error. It needs no ask budget, because it stops paging once a list is past the last date
-// that fits.
+// along with the error. It needs no ask budget, because it continues only the few lists whose first
+// page fits entirely.
 func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb.MeetupItem, full bool, err error) {
-	for len(each) > 0 {
-		var pages []entity.Answer[*pb.ListMeetupsResponse]
-		v.Unlimited(func() { pages = entity.AskAll[*pb.ListMeetupsResponse](v, each) })
+	merge := func(pages []entity.Answer[*pb.ListMeetupsResponse]) {
 		for _, said := range pages {
 			if all = append(all, said.Reply.GetMeetups()...); said.Err != nil {
 				err = said.Err
@@ -201,15 +230,20 @@ func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb
 		}
 		slices.SortStableFunc(all, func(a, b *pb.MeetupItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
 		all, full = truncateToFit(all, most)
-		var more []*pb.ListMeetupsRequest
+	}
+	v.Unlimited(func() {
+		pages := entity.AskAll[*pb.ListMeetupsResponse](v, each)
+		merge(pages)
+		var rest []*pb.ListRestOfMeetupsRequest
 		for i, said := range pages {
 			if page := said.Reply.GetMeetups(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
 				next := each[i].CloneVT()
-				next.Cursor, more = said.Reply.Cursor, append(more, next)
+				next.Cursor, next.Limit = said.Reply.Cursor, uint32(most-len(page))
+				rest = append(rest, &pb.ListRestOfMeetupsRequest{ConversationId: next.ConversationId, List: next})
 			}
 		}
-		each = more
-	}
+		merge(entity.AskAll[*pb.ListMeetupsResponse](v, rest))
+	})
 	return all, full, err
 }
 

@@ -1,6 +1,8 @@
 package messages
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 
 	"kith/actors/conversation"
@@ -46,26 +48,50 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // firstSince returns the seq of the first visible message sent at or after at (Unix milliseconds), or 0 if
 // there is none. To bound its work, it stops after a page of hidden messages and returns the last hidden
 // seq.
-func firstSince(v *entity.View, at int64) (seq uint64) {
+func firstSince(v *entity.View, at int64) uint64 {
 	scope, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
-	for _, in := range scope.Intervals {
-		if in.Through != 0 && in.Through < from {
-			continue
-		}
-		v.MessagesAfter(max(from, in.From)-1, func(e *entity.Event) bool {
-			if in.Through != 0 && e.Seq > in.Through {
-				return false
-			}
-			if left--; left == 0 || scope.Allows(e.Seq) {
-				seq = e.Seq
-			}
-			return seq == 0
-		})
-		if seq != 0 {
-			break
+	messages := messagesAfter(v, scope, from-1)
+	v.PrefetchVisible(scope, messages, left)
+	for e := range messages {
+		if left--; left == 0 || scope.Allows(e.Seq) {
+			return e.Seq
 		}
 	}
-	return seq
+	return 0
+}
+
+// messagesAfter yields the messages after seq that are within the scope's intervals, oldest first.
+func messagesAfter(v *entity.View, scope entity.ReadScope, seq uint64) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		stopped := false
+		for _, in := range scope.Intervals {
+			if stopped || in.Through != 0 && in.Through <= seq {
+				continue
+			}
+			v.MessagesAfter(max(seq, in.From-1), func(e *entity.Event) bool {
+				within := in.Through == 0 || e.Seq <= in.Through
+				stopped = within && !yield(e)
+				return within && !stopped
+			})
+		}
+	}
+}
+
+// messagesBefore is like messagesAfter for the messages before seq, newest first.
+func messagesBefore(v *entity.View, scope entity.ReadScope, seq uint64) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		stopped := false
+		for _, in := range slices.Backward(scope.Intervals) {
+			if stopped || in.From >= seq {
+				continue
+			}
+			v.MessagesBefore(min(seq, cmp.Or(in.Through, seq)+1), func(e *entity.Event) bool {
+				within := e.Seq >= in.From
+				stopped = within && !yield(e)
+				return within && !stopped
+			})
+		}
+	}
 }
 
 // readBefore returns the page of messages before seq, and whether there are more. It scans only the
@@ -73,6 +99,7 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
+	v.PrefetchVisible(p.scope, messagesBefore(v, p.scope, seq), limit)
 	above := uint64(0) // start of the next higher interval, or 0
 	for _, in := range slices.Backward(p.scope.Intervals) {
 		if in.From >= seq {
@@ -102,6 +129,7 @@ func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool
 func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
+	v.PrefetchVisible(p.scope, messagesAfter(v, p.scope, seq), limit)
 	for _, in := range p.scope.Intervals {
 		if in.Through != 0 && in.Through <= seq {
 			continue

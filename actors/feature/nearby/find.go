@@ -94,7 +94,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 		return &pb.FindNearbyResponse{}, nil
 	}
 	end := min(int(skip)+limit, most)
-	s := &search{View: v, from: parseArea(row.Area), tags: matched(v), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
+	s := &search{View: v, from: parseArea(row.Area), tags: matched(v), want: end + 1, prefetched: map[geo.Area][]string{}}
 	if len(s.tags) > 0 { // Ranking by interests needs the full list for every page.
 		s.want = most
 	}
@@ -131,59 +131,88 @@ type search struct {
 	from  geo.Area
 	tags  []string
 	want  int
-	seen  map[string]bool
 	found []*pb.NearbyPerson
+
+	prefetched map[geo.Area][]string // for each area, as many users as a search can check
 }
 
-// run searches the caller's area and then widening rings, up to the caller's district and its neighbors.
 func (s *search) run() error {
-	if err := s.lookIn(s.from); err != nil {
-		return err
-	}
-	for res := min(s.from.Res(), geo.Finest-1); res >= geo.Coarsest; res-- {
-		for _, area := range s.from.Parent(res).WithNeighbours() {
-			if err := s.lookIn(area); err != nil {
-				return err
-			}
+	entity.Prefetch(s.View, s.areas, math.MaxInt, func(area geo.Area) {
+		if ids, err := s.usersIn(area, s.maxChecked()+1); err == nil { // One of them may be the caller.
+			s.prefetched[area] = ids
 		}
-	}
-	return nil
-}
-
-// done reports whether the search has enough results or has checked too many users. It reserves half of
-// the query budget for districts.
-func (s *search) done() bool {
-	return len(s.found) >= s.want || len(s.seen) > min(maxScanned, entity.QueryAsks.Of(s)/2)
-}
-
-func (s *search) lookIn(area geo.Area) error {
-	for limit := len(s.seen) + s.want - len(s.found); !s.done(); limit *= 2 {
-		there, err := entity.Ask[*pb.AroundResponse](s, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: uint32(limit)})
+	})
+	for id, err := range entity.ReadAhead(s.View, s.candidates, s.want, maxScanned, func(id string, _ error) { s.lookAt(id) }) {
 		if err != nil {
 			return err
 		}
-		for _, id := range there.UserIds {
-			if !s.seen[id] && !s.done() {
-				s.lookAt(id)
-			}
+		if person := s.lookAt(id); person != nil {
+			s.found = append(s.found, person)
 		}
-		if len(there.UserIds) < limit {
+		if len(s.found) == s.want {
 			break
 		}
 	}
 	return nil
 }
 
-// lookAt adds a user to the results if the two users may see each other. It ignores query errors, because
-// returning one would reveal that the user is nearby.
-func (s *search) lookAt(id string) {
-	s.seen[id] = true
-	if !user.MayKnowWhere(s.View, s.Person(id)) {
+// areas yields the caller's area and then widening rings, up to the caller's district and its neighbors.
+func (s *search) areas(yield func(geo.Area) bool) {
+	if !yield(s.from) {
 		return
 	}
-	if said, _ := entity.Ask[*pb.GetNearbyAreaResponse](s, &pb.GetNearbyAreaRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
-		if km, near := geo.DistanceBand(s.from, geo.Area(said.Area)); near {
-			s.found = append(s.found, &pb.NearbyPerson{UserId: id, WithinKm: km, Shared: said.Shared})
+	for res := min(s.from.Res(), geo.Finest-1); res >= geo.Coarsest; res-- {
+		for _, area := range s.from.Parent(res).WithNeighbours() {
+			if !yield(area) {
+				return
+			}
 		}
 	}
+}
+
+// maxChecked limits the users that the search checks. It reserves half of the query budget for districts.
+func (s *search) maxChecked() int { return min(maxScanned, entity.QueryAsks.Of(s)/2) }
+
+// candidates yields up to maxChecked distinct users, area by area. It ends after an error.
+func (s *search) candidates(yield func(string, error) bool) {
+	seen, most := map[string]bool{s.Caller().User: true}, s.maxChecked()
+	for area := range s.areas {
+		for limit, more := len(seen)+s.want-len(s.found), true; more; limit *= 2 {
+			ids, err := s.usersIn(area, limit)
+			if err != nil {
+				yield("", err)
+				return
+			}
+			for _, id := range ids {
+				if !seen[id] && (!yield(id, nil) || len(seen) == most) {
+					return
+				}
+				seen[id] = true
+			}
+			more = len(ids) >= limit
+		}
+	}
+}
+
+// usersIn returns the first limit users of an area, or more if they were prefetched.
+func (s *search) usersIn(area geo.Area, limit int) ([]string, error) {
+	if ids, ok := s.prefetched[area]; ok {
+		return ids, nil
+	}
+	there, err := entity.Ask[*pb.AroundResponse](s, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: uint32(limit)})
+	return there.GetUserIds(), err
+}
+
+// lookAt returns a user's result, or nil unless the two users may see each other. It ignores rejections,
+// because returning one would reveal that the user is nearby.
+func (s *search) lookAt(id string) *pb.NearbyPerson {
+	if !user.MayKnowWhere(s.View, s.Person(id)) {
+		return nil
+	}
+	if said := entity.AskOptional[*pb.GetNearbyAreaResponse](s, &pb.GetNearbyAreaRequest{UserId: id, Tags: s.tags}); said.GetArea() != 0 {
+		if km, near := geo.DistanceBand(s.from, geo.Area(said.Area)); near {
+			return &pb.NearbyPerson{UserId: id, WithinKm: km, Shared: said.Shared}
+		}
+	}
+	return nil
 }

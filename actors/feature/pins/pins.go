@@ -88,6 +88,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 		}
 	}
 	scope, bytes := v.ReadScope(v.Caller()), 0
+	v.PrefetchVisible(scope, v.EventsAt(seqs...), len(seqs))
 	resp := &pb.ListPinsResponse{}
 	for _, seq := range slices.Backward(seqs) {
 		if !scope.Allows(seq) || !scope.Covers(rows[seq].Seq) {

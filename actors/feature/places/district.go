@@ -52,15 +52,17 @@ func around(v *entity.View, req *pb.AroundPlacesRequest) (*pb.AroundPlacesRespon
 		return nil, err
 	}
 	resp := &pb.AroundPlacesResponse{}
+	var each []*pb.GetPlaceRequest
 	for key := range inDistrict.ScanAfter(v, nil, last) {
 		if limit--; limit < 0 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "." + entity.Cursor(last.Conversation)
 			break
 		}
-		last = key
+		last, each = key, append(each, &pb.GetPlaceRequest{ConversationId: key.Conversation})
+	}
+	for _, said := range entity.AskAll[*pb.GetPlaceResponse](v, each) {
 		// Skip conversations that are damaged or have moved to another district.
-		said, _ := entity.Ask[*pb.GetPlaceResponse](v, &pb.GetPlaceRequest{ConversationId: key.Conversation})
-		if p := said.GetPlace(); p != nil && geo.At(geo.Point{Lat: p.Latitude, Lng: p.Longitude}, geo.Coarsest).District() == req.District {
+		if p := said.Reply.GetPlace(); p != nil && geo.At(geo.Point{Lat: p.Latitude, Lng: p.Longitude}, geo.Coarsest).District() == req.District {
 			resp.Places = append(resp.Places, p)
 		}
 	}

@@ -21,15 +21,17 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 	visits := reader.Member() == nil && reader.CanVisit()
 	me, err := conversation.RequireReader(v)
 	resp, scope := &pb.ListPollsResponse{}, v.ReadScope(v.Caller())
-	for _, seq := range req.Seqs {
+	items := entity.Each(v, req.Seqs, func(seq uint64) *pb.PollItem {
 		switch poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); {
 		case !ok:
 		case visits && isPublic(v, reader, seq):
-			resp.Polls = append(resp.Polls, show(v, cmp.Or(me, &pb.Member{}), entity.FullScope, seq, poll))
+			return show(v, cmp.Or(me, &pb.Member{}), entity.FullScope, seq, poll)
 		case err == nil && scope.Allows(seq):
-			resp.Polls = append(resp.Polls, show(v, me, scope, seq, poll))
+			return show(v, me, scope, seq, poll)
 		}
-	}
+		return nil
+	})
+	resp.Polls = slices.DeleteFunc(items, func(item *pb.PollItem) bool { return item == nil })
 	if len(resp.Polls) == 0 && err != nil { // Do not reveal to a visitor that the page exists.
 		return nil, err
 	}
@@ -85,7 +87,9 @@ func voters(v *entity.View, req *pb.PollVotersRequest) (*pb.PollVotersResponse, 
 	page := pb.PollVoteKey{Seq: req.Seq, Member: uint32(from)}
 	resp, last, looked := &pb.PollVotersResponse{}, uint32(0), 0
 	reader := conversation.NewReader(v, v.Caller())
-	for key, vote := range votes.ScanAfter(v, pb.PollVoteBySeq(req.Seq), page) {
+	rows := votes.ScanAfter(v, pb.PollVoteBySeq(req.Seq), page)
+	entity.Prefetch2(v, rows, limit, func(key pb.PollVoteKey, _ *pb.PollVote) { reader.PrefetchUser(conversation.Name(v, key.Member)) })
+	for key, vote := range rows {
 		if looked++; looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break

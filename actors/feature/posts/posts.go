@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"slices"
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
@@ -72,7 +73,9 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 		return resp, nil
 	}
 	from := conversation.ScanWindowStart(v, before)
-	v.Unlimited(func() { fill(v, reader, resp, withHashtag(v, req.Hashtag, from, before), limit, math.MaxInt) })
+	v.Unlimited(func() {
+		fill(v, reader, resp, withHashtag(v, req.Hashtag, from, before), limit, conversation.MaxScanWindow)
+	})
 	if resp.Cursor == "" && from != 0 {
 		resp.Cursor = entity.Cursor(from)
 	}
@@ -80,13 +83,22 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 }
 
 // fill appends up to limit readable posts to resp. It stops after examining most posts.
-func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq[*entity.Event], limit, most int) {
+func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, posts iter.Seq2[uint64, *entity.Event], limit, most int) {
+	var page []*entity.Event
 	looked, bytes := 0, 0
-	for post := range posts {
+	for seq, post := range entity.ReadAhead(v, posts, limit, most, func(_ uint64, post *entity.Event) { reader.CanRead(post) }) {
 		if looked++; looked <= most && !reader.CanRead(post) {
 			continue // Even on a full page, or the cursor would reveal a hidden post's hashtag.
 		}
-		if looked > most || len(resp.Posts) == limit || bytes > entity.MaxPageBytes/2 {
+		if looked > most || len(page) == limit {
+			resp.Cursor = entity.Cursor(seq + 1)
+			break
+		}
+		page = append(page, post)
+	}
+	entity.Prefetch(v, slices.Values(page), limit, func(post *entity.Event) { show(v, reader, post) })
+	for _, post := range page {
+		if bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(post.Seq + 1)
 			return
 		}
@@ -95,39 +107,28 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 	}
 }
 
-// fillAfterRun continues after fill found only hidden posts. It uses a cheaper filter to skip to the next
-// readable post, because any member can publish thousands of hidden ones.
+// fillAfterRun continues after fill found only hidden posts, by skipping to the next readable post.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
-	filter, from := conversation.NewPostFilter(v), before-min(before, maxSkippedSeqs)
+	conversation.PrefetchPosts(v, before, 2*maxSkippedSeqs) // Usually covers the page after the run, too.
 	resp.Cursor = ""
-	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
-		switch {
-		case seq < from || filter.ClassCount() == scanBatch:
-			resp.Cursor = entity.Cursor(seq + 1)
-		case filter.Hides(seq, author) || isRevoked(body):
-			return true
-		default:
-			fill(v, reader, resp, candidates(v, reader.Member() != nil, seq+1), limit, scanBatch)
-		}
-		return false
-	})
-}
-
-func isRevoked(body []byte) bool {
-	var sent pb.MessageSent
-	return sent.UnmarshalVT(body) == nil && sent.Revoked
+	switch next, found := conversation.SkipHiddenPosts(v, before, maxSkippedSeqs); {
+	case found:
+		fill(v, reader, resp, candidates(v, reader.Member() != nil, next+1), limit, scanBatch)
+	case next != 0:
+		resp.Cursor = entity.Cursor(next + 1)
+	}
 }
 
 // candidates yields the posts before the given seq, newest first. For non-members it yields only posts
 // with a settings row, which every public post has.
-func candidates(v *entity.View, member bool, before uint64) iter.Seq[*entity.Event] {
-	return func(yield func(*entity.Event) bool) {
+func candidates(v *entity.View, member bool, before uint64) iter.Seq2[uint64, *entity.Event] {
+	return func(yield func(uint64, *entity.Event) bool) {
 		if member {
-			v.MessagesBefore(before, yield)
+			v.MessagesBefore(before, func(post *entity.Event) bool { return yield(post.Seq, post) })
 			return
 		}
 		for key := range conversation.PostSettings.ScanBefore(v, pb.PostSettingsKey{Seq: before}) {
-			if !yield(postAt(v, key.Seq)) {
+			if !yield(key.Seq, postAt(v, key.Seq)) {
 				return
 			}
 		}
@@ -135,11 +136,11 @@ func candidates(v *entity.View, member bool, before uint64) iter.Seq[*entity.Eve
 }
 
 // withHashtag yields the posts in [from, before) that contain hashtag, newest first.
-func withHashtag(v *entity.View, hashtag string, from, before uint64) iter.Seq[*entity.Event] {
-	return func(yield func(*entity.Event) bool) {
+func withHashtag(v *entity.View, hashtag string, from, before uint64) iter.Seq2[uint64, *entity.Event] {
+	return func(yield func(uint64, *entity.Event) bool) {
 		tag := tagOf(v, hashtag)
 		for key := range tagged.ScanBefore(v, pb.TaggedPostKey{Tag: tag, Seq: before}) {
-			if key.Tag != tag || key.Seq < from || !yield(postAt(v, key.Seq)) {
+			if key.Tag != tag || key.Seq < from || !yield(key.Seq, postAt(v, key.Seq)) {
 				return
 			}
 		}
@@ -184,7 +185,8 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	me, _ := conversation.Member(v, v.Caller().User)
 	item.Tribe, item.Views, item.OnWeb = info.Name, viewsOf(v, post.Seq), conversation.IsOnPublicPage(v, post)
 	item.Likes, item.Liked = conversation.Likes(v, post.Seq, me)
-	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](v, &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq}) // Show the post even if its thread fails.
+	summary := &pb.ThreadSummaryRequest{ConversationId: v.Self().ID, Seq: post.Seq, Access: readAccess(v, reader, post, row)}
+	thread := entity.AskOptional[*pb.ThreadSummaryResponse](v, summary) // Show the post even if its thread is damaged.
 	item.Comments, item.Latest = thread.GetTotal(), thread.GetLatest()
 	return item
 }

@@ -94,7 +94,8 @@ func mayWiden(tx *entity.Tx, me *pb.Member, seq uint64, exposes bool) error {
 			return errAlbumHasContributions
 		}
 	}
-	thread, err := entity.Ask[*pb.ThreadSummaryResponse](tx, &pb.ThreadSummaryRequest{ConversationId: tx.Self().ID, Seq: seq})
+	// The count needs no access to the comments.
+	thread, err := entity.Ask[*pb.ThreadSummaryResponse](tx, &pb.ThreadSummaryRequest{ConversationId: tx.Self().ID, Seq: seq, Access: &pb.PostAccessResponse{}})
 	if thread.GetTotal() > 0 {
 		return errPostHasComments
 	}
@@ -146,8 +147,7 @@ func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse,
 	return &pb.FollowingResponse{Yes: yes, Followers: max(1, conversation.Of(v).GetMembers()) - 1}, nil
 }
 
-// mayRead reports whether a user may read a post or comment, based on its audience, blocks and age. It
-// runs on the author's user entity.
+// mayRead is the author's part of conversation.AskAuthor. It runs on the author's user entity.
 func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostResponse, error) {
 	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
 		return &pb.MayReadPostResponse{}, nil
@@ -156,17 +156,8 @@ func mayRead(v *entity.View, req *pb.MayReadPostRequest) (*pb.MayReadPostRespons
 	if req.Reader == "" { // Anonymous readers have no blocks to check.
 		return &pb.MayReadPostResponse{Yes: req.Kind == pb.Readers_PUBLIC && !user.IsSuspended(v), Since: since}, nil
 	}
-	reader, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.Reader, Towards: req.Author})
-	switch {
-	case err != nil || reader.Blocks:
-		return &pb.MayReadPostResponse{}, nil
-	case reader.Minor && (req.Kind == pb.Readers_CHOSEN || req.Kind == pb.Readers_FOLLOWERS) && !user.IsFriend(v, v.Person(req.Reader)):
-		return &pb.MayReadPostResponse{}, nil // Prevents unmoderated contact with minors.
-	case req.Kind != pb.Readers_FOLLOWERS:
-		return &pb.MayReadPostResponse{Yes: true, Since: since}, nil
-	}
-	page, err := entity.Ask[*pb.FollowingResponse](v, &pb.FollowingRequest{Owner: req.Author, UserId: req.Reader})
-	return &pb.MayReadPostResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
+	unmoderated := req.Kind == pb.Readers_CHOSEN || req.Kind == pb.Readers_FOLLOWERS // Only friends may reach a minor this way.
+	return &pb.MayReadPostResponse{Yes: true, Since: since, AdultsOnly: unmoderated && !user.IsFriend(v, v.Person(req.Reader))}, nil
 }
 
 // access returns a user's permissions in a post's thread. It runs on the tribe or page.
@@ -176,24 +167,18 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {
 		return &pb.PostAccessResponse{Reads: true, Member: true}, nil
 	}
-	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
-	// An author who has left can still read their post, but can read its comments only if it is public.
-	if post == nil || !reader.CanRead(post) || me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
+	if post == nil || !reader.CanRead(post) {
 		return &pb.PostAccessResponse{}, nil
 	}
-	all := conversation.RightsOf(v, me)
-	resp := &pb.PostAccessResponse{
-		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: all.Has(pb.Right_DELETE_MESSAGES),
-		Author: post.By, Members: conversation.Of(v).Members, Closed: row.GetCommentsClosed(), Page: conversation.Of(v).Type == pb.Conversation_PAGE,
-		Widened: row.GetWidened(), Restricted: row.GetKind() > pb.Readers_MEMBERS,
-	}
-	if resp.Moderates && resp.Restricted { // Making a minor a moderator must not expose them to strangers.
-		they, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: req.UserId, Towards: post.By})
-		resp.Moderates = err == nil && !they.Minor
+	row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: req.Seq})
+	resp, all := readAccess(v, reader, post, row), conversation.RightsOf(v, me)
+	if !resp.Reads {
+		return resp, nil
 	}
 	if me != nil && !all.Has(pb.Right_COMMENT) {
 		resp.CommentError = entity.Public(conversation.RequireRight(v, me, pb.Right_COMMENT)).Proto()
-	} else if resp.Moderates && !reader.CanSeeUser(post.By) { // Moderators bypass blocks only to moderate.
+	} else if resp.Moderates && !resp.Restricted && !reader.CanSeeUser(post.By) {
+		// Moderators bypass blocks only to moderate. For a restricted post, CanRead has checked the blocks.
 		resp.CommentError = errCannotComment.Proto()
 	}
 	rights := all & conversation.NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS, pb.Right_REACT, pb.Right_DELETE_MESSAGES)
@@ -205,4 +190,24 @@ func access(v *entity.View, req *pb.PostAccessRequest) (*pb.PostAccessResponse, 
 	}
 	resp.Rights = rights.List()
 	return resp, nil
+}
+
+// readAccess returns the part of access that decides which comments reader sees. reader must be allowed to
+// read the post. row holds the post's settings, and may be nil.
+func readAccess(v *entity.View, reader *conversation.Reader, post *entity.Event, row *pb.PostSettings) *pb.PostAccessResponse {
+	me, info := reader.Member(), conversation.Of(v)
+	// An author who has left can still read their post, but can read its comments only if it is public.
+	if me == nil && (row.GetKind() != pb.Readers_PUBLIC || !reader.CanVisit()) {
+		return &pb.PostAccessResponse{}
+	}
+	resp := &pb.PostAccessResponse{
+		Reads: true, Member: me != nil, Number: me.GetNumber(), Moderates: conversation.Can(v, me, pb.Right_DELETE_MESSAGES),
+		Author: post.By, Members: info.Members, Closed: row.GetCommentsClosed(), Page: info.Type == pb.Conversation_PAGE,
+		Widened: row.GetWidened(), Restricted: row.GetKind() > pb.Readers_MEMBERS,
+	}
+	if resp.Moderates && resp.Restricted { // Making a minor a moderator must not expose them to strangers.
+		status := entity.AskOptional[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: me.UserId, Towards: post.By})
+		resp.Moderates = status != nil && !status.Minor
+	}
+	return resp
 }

@@ -257,6 +257,7 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 		return nil, entity.ErrTooManyItems.With("seqs", most)
 	}
 	scope, left := v.ReadScope(v.Caller()), maxRecounted
+	v.PrefetchVisible(scope, v.EventsAt(req.Seqs...), len(req.Seqs))
 	resp := &pb.ListReactionsResponse{}
 	for _, seq := range req.Seqs {
 		all, ok := conversation.ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
@@ -319,7 +320,9 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	}
 	resp, scope, emoji := &pb.ReactionActorsResponse{}, v.ReadScope(v.Caller()), normalizeEmoji(req.Emoji)
 	reader, last, looked := conversation.NewReader(v, v.Caller()), uint32(0), 0
-	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
+	rows := conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)})
+	entity.Prefetch2(v, rows, limit, func(key pb.ReactionKey, _ *pb.Reaction) { reader.PrefetchUser(conversation.Name(v, key.Member)) })
+	for key, r := range rows {
 		if looked++; looked > limit || reader.BudgetExhausted() {
 			resp.Cursor = entity.Cursor(uint64(last))
 			break

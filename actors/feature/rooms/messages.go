@@ -112,8 +112,12 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 	if len(page) > limit {
 		page, resp.Cursor = page[:limit], entity.Cursor(page[limit-1].JoinOrder)
 	}
-	for _, guest := range page {
-		if there, _ := shown(v, guest.User); !there && !v.Caller().IsTenant() { // Also omit the user if the query fails.
+	visible := entity.Each(v, page, func(guest entity.Occupant) bool {
+		there, err := shown(v, guest.User)
+		return err == nil && there // A rejection omits the user.
+	})
+	for i, guest := range page {
+		if !visible[i] && !v.Caller().IsTenant() {
 			continue
 		}
 		item := &pb.RoomStatus{UserId: guest.User}

@@ -159,14 +159,19 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 		return nil, err
 	}
 	resp, looked, weight := &pb.OwnRoomsResponse{}, 0, 0
-	for key := range ownRooms.ScanAfter(v, nil, pb.OwnRoomKey{Conversation: after}) {
+	room := func(key pb.OwnRoomKey) *pb.GetRoomResponse {
+		return entity.AskOptional[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: key.Conversation})
+	}
+	rows := ownRooms.ScanAfter(v, nil, pb.OwnRoomKey{Conversation: after})
+	entity.Prefetch2(v, rows, limit, func(key pb.OwnRoomKey, _ *pb.OwnRoom) { room(key) })
+	for key := range rows {
 		if looked++; looked > limit || weight > entity.MaxPageBytes {
 			resp.Cursor = entity.Cursor(after)
 			break
 		}
 		after = key.Conversation
 		// Confirm the role with the room, because a tell that removes it may be in flight.
-		if said, _ := entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: after}); said.GetStatus() >= pb.RoomStatus_ADMIN {
+		if said := room(key); said.GetStatus() >= pb.RoomStatus_ADMIN {
 			resp.Rooms, weight = append(resp.Rooms, said), weight+entity.EncodedSize(said)
 		}
 	}

@@ -183,7 +183,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	}
 	resp, bytes := &pb.ScheduledResponse{}, 0
 	last := pb.ScheduledMessageKey{Member: me.Number, Id: req.After}
-	author, _ := user.QueryStatus(v, v.Caller().User) // On error, return the list without the Stopped flags.
+	author := entity.AskOptional[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User}) // If nil, omit the Stopped flags.
 	for key, row := range scheduledMessages.ScanAfter(v, pb.ScheduledMessageByMember(me.Number), last) {
 		if row.Leaving {
 			continue

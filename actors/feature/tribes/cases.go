@@ -197,6 +197,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 			later = append(later, &pb.ReportCaseItem{Id: key.Id, About: c})
 		}
 	}
+	entity.Prefetch(v, slices.Values(later), limit+1, func(item *pb.ReportCaseItem) { evidence(v, item.Id, item.About) })
 	resp.Cases, resp.Cursor = entity.TakePage(func(yield func(uint64, *pb.ReportCaseItem) bool) {
 		for _, item := range later {
 			item.Content, item.About = evidence(v, item.Id, item.About), item.About.CloneVT()
@@ -222,8 +223,7 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 // evidence returns a case's reported content, or nil if none is available.
 func evidence(v *entity.View, id uint64, c *pb.ReportCase) *pb.Content {
 	if c.Forwarded {
-		said, _ := entity.Ask[*pb.QuoteReportedResponse](v, &pb.QuoteReportedRequest{ConversationId: cmp.Or(c.PlaceId, v.Self().ID), Seq: c.Seq, OfCase: true})
-		return said.GetContent()
+		return entity.AskOptional[*pb.QuoteReportedResponse](v, &pb.QuoteReportedRequest{ConversationId: cmp.Or(c.PlaceId, v.Self().ID), Seq: c.Seq, OfCase: true}).GetContent()
 	}
 	kept, _ := copies.Get(v, pb.CaseCopyKey{Id: id})
 	return kept.GetContent()
@@ -245,12 +245,19 @@ func inCase(v *entity.View, ref string) bool {
 		return false
 	}
 	lent := forwardedFileHash(v, ref)
+	var forwarded []*pb.ReportCaseItem
 	for key, c := range cases.Scan(v, nil) {
-		if mayDecide(v, c) && (slices.Contains(c.Refs, ref) || slices.Contains(c.Lent, lent) && evidence(v, key.Id, c) != nil) {
+		switch {
+		case !mayDecide(v, c):
+		case slices.Contains(c.Refs, ref):
 			return true
+		case slices.Contains(c.Lent, lent):
+			forwarded = append(forwarded, &pb.ReportCaseItem{Id: key.Id, About: c})
 		}
 	}
-	return false
+	exists := func(item *pb.ReportCaseItem) bool { return evidence(v, item.Id, item.About) != nil }
+	entity.Prefetch(v, slices.Values(forwarded), len(forwarded), func(item *pb.ReportCaseItem) { exists(item) })
+	return slices.ContainsFunc(forwarded, exists)
 }
 
 func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportResponse, error) {

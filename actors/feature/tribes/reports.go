@@ -150,7 +150,7 @@ func reportedMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReporte
 func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	info := conversation.Of(tx)
 	if m, _ := conversation.Member(tx, tx.Caller().User); m == nil && info.Visibility == pb.Conversation_HIDDEN {
-		theirs, _ := entity.Ask[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Treat an error as no invitation.
+		theirs := entity.AskOptional[*pb.InvitationsResponse](tx, &pb.InvitationsRequest{}) // Treat an error as no invitation.
 		if !slices.ContainsFunc(theirs.GetInvitations(), func(i *pb.Invitation) bool { return i.ConversationId == tx.Self().ID }) {
 			return nil, conversation.ErrNotFound
 		}

@@ -67,7 +67,7 @@ func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 	s := &pb.WebhookSetting{Type: info.GetType(), ParentId: info.GetParentId(), Post: info.GetPost()}
 	switch {
 	case conversation.IsThread(v):
-		above, _ := entity.Ask[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId, Seq: s.Post})
+		above := entity.AskOptional[*pb.ShowWebhookResponse](v, &pb.ShowWebhookRequest{ConversationId: s.ParentId, Seq: s.Post})
 		s.Readers = cmp.Or(above.GetSetting().GetReaders(), pb.Readers_ONLY_ME) // ONLY_ME if the post was deleted.
 	case conversation.HasPosts(v) && conversation.MessageExists(v, seq):
 		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
@@ -90,7 +90,7 @@ func isPublic(v entity.Viewer, seq uint64) bool {
 		sent, _ := e.Body.(*pb.MessageSent)
 		return sent.GetSystem()
 	}
-	said, _ := entity.Ask[*pb.MayReadPostResponse](v, &pb.MayReadPostRequest{Author: e.By, Kind: pb.Readers_PUBLIC})
+	said := conversation.AskAuthor(v, e.By, "", pb.Readers_PUBLIC)
 	return said.GetYes() && e.At >= said.Since
 }
 
