@@ -901,6 +901,7 @@ type PickRecommendedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	District      string                 `protobuf:"bytes,1,opt,name=district,proto3" json:"district,omitempty"`
 	Dismissed     []*Dismissal           `protobuf:"bytes,2,rep,name=dismissed,proto3" json:"dismissed,omitempty"`
+	TribeIds      []uint64               `protobuf:"varint,3,rep,packed,name=tribe_ids,json=tribeIds,proto3" json:"tribe_ids,omitempty"` // The caller's own tribes.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -945,6 +946,13 @@ func (x *PickRecommendedRequest) GetDistrict() string {
 func (x *PickRecommendedRequest) GetDismissed() []*Dismissal {
 	if x != nil {
 		return x.Dismissed
+	}
+	return nil
+}
+
+func (x *PickRecommendedRequest) GetTribeIds() []uint64 {
+	if x != nil {
+		return x.TribeIds
 	}
 	return nil
 }
@@ -2003,10 +2011,11 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"b\n" +
 	"\x18CollectDiscoveredRequest\x120\n" +
 	"\x06filter\x18\x01 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06filter\x12\x14\n" +
-	"\x05minor\x18\x02 \x01(\bR\x05minor\"f\n" +
+	"\x05minor\x18\x02 \x01(\bR\x05minor\"\x83\x01\n" +
 	"\x16PickRecommendedRequest\x12\x1a\n" +
 	"\bdistrict\x18\x01 \x01(\tR\bdistrict\x120\n" +
-	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissalR\tdismissed\"\x9b\x01\n" +
+	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissalR\tdismissed\x12\x1b\n" +
+	"\ttribe_ids\x18\x03 \x03(\x04R\btribeIds\"\x9b\x01\n" +
 	"\x14ScanDirectoryRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12(\n" +
 	"\x03any\x18\x02 \x03(\v2\x16.kith.v1.DirectoryKeysR\x03any\x12\x14\n" +
@@ -2067,11 +2076,11 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\tDismissal\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:n\x9a\xb5\x18j\b\xcb\x03\x1a6to stop recommending things you’re not interested in*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x86\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:n\x9a\xb5\x18j\b\xcb\x03\x1a6to stop recommending things you’re not interested in*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x8c\n" +
 	"\n" +
-	"\tDiscovery\x12L\n" +
-	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12S\n" +
-	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x0f\x8a\xb5\x18\v\b\x010\x01@\x01x\x01\x88\x01\x01\x12_\n" +
+	"\tDiscovery\x12O\n" +
+	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12V\n" +
+	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12_\n" +
 	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12W\n" +
 	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12U\n" +
 	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12V\n" +

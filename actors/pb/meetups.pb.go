@@ -132,7 +132,7 @@ func (x Meetup_Date_Stage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Meetup_Date_Stage.Descriptor instead.
 func (Meetup_Date_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52, 0, 0}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0, 0}
 }
 
 // Attendance is a user's RSVP for one date of a meetup.
@@ -2081,6 +2081,58 @@ func (x *DownloadMeetupResponse) GetCalendar() string {
 	return ""
 }
 
+type ListRestOfMeetupsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	List           *ListMeetupsRequest    `protobuf:"bytes,2,opt,name=list,proto3" json:"list,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ListRestOfMeetupsRequest) Reset() {
+	*x = ListRestOfMeetupsRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRestOfMeetupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRestOfMeetupsRequest) ProtoMessage() {}
+
+func (x *ListRestOfMeetupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRestOfMeetupsRequest.ProtoReflect.Descriptor instead.
+func (*ListRestOfMeetupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ListRestOfMeetupsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ListRestOfMeetupsRequest) GetList() *ListMeetupsRequest {
+	if x != nil {
+		return x.List
+	}
+	return nil
+}
+
 type MaySeeAttendeeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -2091,7 +2143,7 @@ type MaySeeAttendeeRequest struct {
 
 func (x *MaySeeAttendeeRequest) Reset() {
 	*x = MaySeeAttendeeRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2155,7 @@ func (x *MaySeeAttendeeRequest) String() string {
 func (*MaySeeAttendeeRequest) ProtoMessage() {}
 
 func (x *MaySeeAttendeeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2168,7 @@ func (x *MaySeeAttendeeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeAttendeeRequest.ProtoReflect.Descriptor instead.
 func (*MaySeeAttendeeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MaySeeAttendeeRequest) GetUserId() string {
@@ -2142,7 +2194,7 @@ type MaySeeAttendeeResponse struct {
 
 func (x *MaySeeAttendeeResponse) Reset() {
 	*x = MaySeeAttendeeResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2206,7 @@ func (x *MaySeeAttendeeResponse) String() string {
 func (*MaySeeAttendeeResponse) ProtoMessage() {}
 
 func (x *MaySeeAttendeeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2219,7 @@ func (x *MaySeeAttendeeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaySeeAttendeeResponse.ProtoReflect.Descriptor instead.
 func (*MaySeeAttendeeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MaySeeAttendeeResponse) GetYes() bool {
@@ -2186,7 +2238,7 @@ type TickMeetupRequest struct {
 
 func (x *TickMeetupRequest) Reset() {
 	*x = TickMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2250,7 @@ func (x *TickMeetupRequest) String() string {
 func (*TickMeetupRequest) ProtoMessage() {}
 
 func (x *TickMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2263,7 @@ func (x *TickMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickMeetupRequest.ProtoReflect.Descriptor instead.
 func (*TickMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TickMeetupRequest) GetSeq() uint64 {
@@ -2229,7 +2281,7 @@ type TickMeetupResponse struct {
 
 func (x *TickMeetupResponse) Reset() {
 	*x = TickMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2293,7 @@ func (x *TickMeetupResponse) String() string {
 func (*TickMeetupResponse) ProtoMessage() {}
 
 func (x *TickMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2306,7 @@ func (x *TickMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickMeetupResponse.ProtoReflect.Descriptor instead.
 func (*TickMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{31}
 }
 
 type NotifyAttendeesRequest struct {
@@ -2271,7 +2323,7 @@ type NotifyAttendeesRequest struct {
 
 func (x *NotifyAttendeesRequest) Reset() {
 	*x = NotifyAttendeesRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2335,7 @@ func (x *NotifyAttendeesRequest) String() string {
 func (*NotifyAttendeesRequest) ProtoMessage() {}
 
 func (x *NotifyAttendeesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +2348,7 @@ func (x *NotifyAttendeesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyAttendeesRequest.ProtoReflect.Descriptor instead.
 func (*NotifyAttendeesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NotifyAttendeesRequest) GetSeq() uint64 {
@@ -2349,7 +2401,7 @@ type NotifyAttendeesResponse struct {
 
 func (x *NotifyAttendeesResponse) Reset() {
 	*x = NotifyAttendeesResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2413,7 @@ func (x *NotifyAttendeesResponse) String() string {
 func (*NotifyAttendeesResponse) ProtoMessage() {}
 
 func (x *NotifyAttendeesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2426,7 @@ func (x *NotifyAttendeesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyAttendeesResponse.ProtoReflect.Descriptor instead.
 func (*NotifyAttendeesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{33}
 }
 
 type AbandonMeetupRequest struct {
@@ -2386,7 +2438,7 @@ type AbandonMeetupRequest struct {
 
 func (x *AbandonMeetupRequest) Reset() {
 	*x = AbandonMeetupRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2450,7 @@ func (x *AbandonMeetupRequest) String() string {
 func (*AbandonMeetupRequest) ProtoMessage() {}
 
 func (x *AbandonMeetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2463,7 @@ func (x *AbandonMeetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonMeetupRequest.ProtoReflect.Descriptor instead.
 func (*AbandonMeetupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AbandonMeetupRequest) GetSeq() uint64 {
@@ -2429,7 +2481,7 @@ type AbandonMeetupResponse struct {
 
 func (x *AbandonMeetupResponse) Reset() {
 	*x = AbandonMeetupResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2493,7 @@ func (x *AbandonMeetupResponse) String() string {
 func (*AbandonMeetupResponse) ProtoMessage() {}
 
 func (x *AbandonMeetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2506,7 @@ func (x *AbandonMeetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonMeetupResponse.ProtoReflect.Descriptor instead.
 func (*AbandonMeetupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{35}
 }
 
 type ApplyMeetupBlockRequest struct {
@@ -2466,7 +2518,7 @@ type ApplyMeetupBlockRequest struct {
 
 func (x *ApplyMeetupBlockRequest) Reset() {
 	*x = ApplyMeetupBlockRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2530,7 @@ func (x *ApplyMeetupBlockRequest) String() string {
 func (*ApplyMeetupBlockRequest) ProtoMessage() {}
 
 func (x *ApplyMeetupBlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2543,7 @@ func (x *ApplyMeetupBlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyMeetupBlockRequest.ProtoReflect.Descriptor instead.
 func (*ApplyMeetupBlockRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ApplyMeetupBlockRequest) GetUser() uint64 {
@@ -2509,7 +2561,7 @@ type ApplyMeetupBlockResponse struct {
 
 func (x *ApplyMeetupBlockResponse) Reset() {
 	*x = ApplyMeetupBlockResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2521,7 +2573,7 @@ func (x *ApplyMeetupBlockResponse) String() string {
 func (*ApplyMeetupBlockResponse) ProtoMessage() {}
 
 func (x *ApplyMeetupBlockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2534,7 +2586,7 @@ func (x *ApplyMeetupBlockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyMeetupBlockResponse.ProtoReflect.Descriptor instead.
 func (*ApplyMeetupBlockResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{37}
 }
 
 type DropMeetupsRequest struct {
@@ -2547,7 +2599,7 @@ type DropMeetupsRequest struct {
 
 func (x *DropMeetupsRequest) Reset() {
 	*x = DropMeetupsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2611,7 @@ func (x *DropMeetupsRequest) String() string {
 func (*DropMeetupsRequest) ProtoMessage() {}
 
 func (x *DropMeetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2624,7 @@ func (x *DropMeetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropMeetupsRequest.ProtoReflect.Descriptor instead.
 func (*DropMeetupsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DropMeetupsRequest) GetFrom() uint64 {
@@ -2597,7 +2649,7 @@ type DropMeetupsResponse struct {
 
 func (x *DropMeetupsResponse) Reset() {
 	*x = DropMeetupsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2609,7 +2661,7 @@ func (x *DropMeetupsResponse) String() string {
 func (*DropMeetupsResponse) ProtoMessage() {}
 
 func (x *DropMeetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2622,7 +2674,7 @@ func (x *DropMeetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropMeetupsResponse.ProtoReflect.Descriptor instead.
 func (*DropMeetupsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{39}
 }
 
 type OpenCalendarRequest struct {
@@ -2635,7 +2687,7 @@ type OpenCalendarRequest struct {
 
 func (x *OpenCalendarRequest) Reset() {
 	*x = OpenCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2699,7 @@ func (x *OpenCalendarRequest) String() string {
 func (*OpenCalendarRequest) ProtoMessage() {}
 
 func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2712,7 @@ func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarRequest.ProtoReflect.Descriptor instead.
 func (*OpenCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OpenCalendarRequest) GetRequestId() string {
@@ -2685,7 +2737,7 @@ type OpenCalendarResponse struct {
 
 func (x *OpenCalendarResponse) Reset() {
 	*x = OpenCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2749,7 @@ func (x *OpenCalendarResponse) String() string {
 func (*OpenCalendarResponse) ProtoMessage() {}
 
 func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2762,7 @@ func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarResponse.ProtoReflect.Descriptor instead.
 func (*OpenCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{41}
 }
 
 type ListCalendarsRequest struct {
@@ -2721,7 +2773,7 @@ type ListCalendarsRequest struct {
 
 func (x *ListCalendarsRequest) Reset() {
 	*x = ListCalendarsRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2785,7 @@ func (x *ListCalendarsRequest) String() string {
 func (*ListCalendarsRequest) ProtoMessage() {}
 
 func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2798,7 @@ func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsRequest.ProtoReflect.Descriptor instead.
 func (*ListCalendarsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{42}
 }
 
 type ListCalendarsResponse struct {
@@ -2758,7 +2810,7 @@ type ListCalendarsResponse struct {
 
 func (x *ListCalendarsResponse) Reset() {
 	*x = ListCalendarsResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2770,7 +2822,7 @@ func (x *ListCalendarsResponse) String() string {
 func (*ListCalendarsResponse) ProtoMessage() {}
 
 func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2783,7 +2835,7 @@ func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsResponse.ProtoReflect.Descriptor instead.
 func (*ListCalendarsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListCalendarsResponse) GetCalendars() []*CalendarItem {
@@ -2804,7 +2856,7 @@ type CalendarItem struct {
 
 func (x *CalendarItem) Reset() {
 	*x = CalendarItem{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2868,7 @@ func (x *CalendarItem) String() string {
 func (*CalendarItem) ProtoMessage() {}
 
 func (x *CalendarItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2881,7 @@ func (x *CalendarItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarItem.ProtoReflect.Descriptor instead.
 func (*CalendarItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CalendarItem) GetTribeId() uint64 {
@@ -2863,7 +2915,7 @@ type CloseCalendarRequest struct {
 
 func (x *CloseCalendarRequest) Reset() {
 	*x = CloseCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2927,7 @@ func (x *CloseCalendarRequest) String() string {
 func (*CloseCalendarRequest) ProtoMessage() {}
 
 func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2940,7 @@ func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarRequest.ProtoReflect.Descriptor instead.
 func (*CloseCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CloseCalendarRequest) GetRequestId() string {
@@ -2913,7 +2965,7 @@ type CloseCalendarResponse struct {
 
 func (x *CloseCalendarResponse) Reset() {
 	*x = CloseCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +2977,7 @@ func (x *CloseCalendarResponse) String() string {
 func (*CloseCalendarResponse) ProtoMessage() {}
 
 func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +2990,7 @@ func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarResponse.ProtoReflect.Descriptor instead.
 func (*CloseCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{46}
 }
 
 type CalendarOwnerRequest struct {
@@ -2952,7 +3004,7 @@ type CalendarOwnerRequest struct {
 
 func (x *CalendarOwnerRequest) Reset() {
 	*x = CalendarOwnerRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3016,7 @@ func (x *CalendarOwnerRequest) String() string {
 func (*CalendarOwnerRequest) ProtoMessage() {}
 
 func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3029,7 @@ func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerRequest.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CalendarOwnerRequest) GetUser() uint64 {
@@ -3010,7 +3062,7 @@ type CalendarOwnerResponse struct {
 
 func (x *CalendarOwnerResponse) Reset() {
 	*x = CalendarOwnerResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3022,7 +3074,7 @@ func (x *CalendarOwnerResponse) String() string {
 func (*CalendarOwnerResponse) ProtoMessage() {}
 
 func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3035,7 +3087,7 @@ func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerResponse.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CalendarOwnerResponse) GetUserId() string {
@@ -3055,7 +3107,7 @@ type ReadCalendarRequest struct {
 
 func (x *ReadCalendarRequest) Reset() {
 	*x = ReadCalendarRequest{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3119,7 @@ func (x *ReadCalendarRequest) String() string {
 func (*ReadCalendarRequest) ProtoMessage() {}
 
 func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3132,7 @@ func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarRequest.ProtoReflect.Descriptor instead.
 func (*ReadCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReadCalendarRequest) GetTribeId() uint64 {
@@ -3106,7 +3158,7 @@ type ReadCalendarResponse struct {
 
 func (x *ReadCalendarResponse) Reset() {
 	*x = ReadCalendarResponse{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3170,7 @@ func (x *ReadCalendarResponse) String() string {
 func (*ReadCalendarResponse) ProtoMessage() {}
 
 func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3183,7 @@ func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarResponse.ProtoReflect.Descriptor instead.
 func (*ReadCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReadCalendarResponse) GetCalendar() string {
@@ -3152,7 +3204,7 @@ type MeetupChanged struct {
 
 func (x *MeetupChanged) Reset() {
 	*x = MeetupChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3216,7 @@ func (x *MeetupChanged) String() string {
 func (*MeetupChanged) ProtoMessage() {}
 
 func (x *MeetupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3229,7 @@ func (x *MeetupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupChanged.ProtoReflect.Descriptor instead.
 func (*MeetupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MeetupChanged) GetSeq() uint64 {
@@ -3198,7 +3250,7 @@ type AttendanceChanged struct {
 
 func (x *AttendanceChanged) Reset() {
 	*x = AttendanceChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3262,7 @@ func (x *AttendanceChanged) String() string {
 func (*AttendanceChanged) ProtoMessage() {}
 
 func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3275,7 @@ func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttendanceChanged.ProtoReflect.Descriptor instead.
 func (*AttendanceChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AttendanceChanged) GetSeq() uint64 {
@@ -3252,7 +3304,7 @@ type Meetup struct {
 
 func (x *Meetup) Reset() {
 	*x = Meetup{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3316,7 @@ func (x *Meetup) String() string {
 func (*Meetup) ProtoMessage() {}
 
 func (x *Meetup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3329,7 @@ func (x *Meetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meetup.ProtoReflect.Descriptor instead.
 func (*Meetup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Meetup) GetOrganiser() uint32 {
@@ -3360,7 +3412,7 @@ type MeetupAddress struct {
 
 func (x *MeetupAddress) Reset() {
 	*x = MeetupAddress{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3372,7 +3424,7 @@ func (x *MeetupAddress) String() string {
 func (*MeetupAddress) ProtoMessage() {}
 
 func (x *MeetupAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3385,7 +3437,7 @@ func (x *MeetupAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAddress.ProtoReflect.Descriptor instead.
 func (*MeetupAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MeetupAddress) GetAddress() string {
@@ -3406,7 +3458,7 @@ type OpenMeetup struct {
 
 func (x *OpenMeetup) Reset() {
 	*x = OpenMeetup{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3470,7 @@ func (x *OpenMeetup) String() string {
 func (*OpenMeetup) ProtoMessage() {}
 
 func (x *OpenMeetup) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3483,7 @@ func (x *OpenMeetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenMeetup.ProtoReflect.Descriptor instead.
 func (*OpenMeetup) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OpenMeetup) GetOrganiser() uint32 {
@@ -3462,7 +3514,7 @@ type MeetupTally struct {
 
 func (x *MeetupTally) Reset() {
 	*x = MeetupTally{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3474,7 +3526,7 @@ func (x *MeetupTally) String() string {
 func (*MeetupTally) ProtoMessage() {}
 
 func (x *MeetupTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3487,7 +3539,7 @@ func (x *MeetupTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupTally.ProtoReflect.Descriptor instead.
 func (*MeetupTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MeetupTally) GetGoing() uint32 {
@@ -3539,7 +3591,7 @@ type MeetupAnswer struct {
 
 func (x *MeetupAnswer) Reset() {
 	*x = MeetupAnswer{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3603,7 @@ func (x *MeetupAnswer) String() string {
 func (*MeetupAnswer) ProtoMessage() {}
 
 func (x *MeetupAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3616,7 @@ func (x *MeetupAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupAnswer.ProtoReflect.Descriptor instead.
 func (*MeetupAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MeetupAnswer) GetState() Attendance_State {
@@ -3613,7 +3665,7 @@ type MeetupTicket struct {
 
 func (x *MeetupTicket) Reset() {
 	*x = MeetupTicket{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3625,7 +3677,7 @@ func (x *MeetupTicket) String() string {
 func (*MeetupTicket) ProtoMessage() {}
 
 func (x *MeetupTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3638,7 +3690,7 @@ func (x *MeetupTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetupTicket.ProtoReflect.Descriptor instead.
 func (*MeetupTicket) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MeetupTicket) GetMember() uint32 {
@@ -3659,7 +3711,7 @@ type Calendar struct {
 
 func (x *Calendar) Reset() {
 	*x = Calendar{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3671,7 +3723,7 @@ func (x *Calendar) String() string {
 func (*Calendar) ProtoMessage() {}
 
 func (x *Calendar) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3684,7 +3736,7 @@ func (x *Calendar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calendar.ProtoReflect.Descriptor instead.
 func (*Calendar) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Calendar) GetAt() int64 {
@@ -3711,7 +3763,7 @@ type CalendarsChanged struct {
 
 func (x *CalendarsChanged) Reset() {
 	*x = CalendarsChanged{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +3775,7 @@ func (x *CalendarsChanged) String() string {
 func (*CalendarsChanged) ProtoMessage() {}
 
 func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +3788,7 @@ func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarsChanged.ProtoReflect.Descriptor instead.
 func (*CalendarsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{60}
 }
 
 type Meetup_Date struct {
@@ -3751,7 +3803,7 @@ type Meetup_Date struct {
 
 func (x *Meetup_Date) Reset() {
 	*x = Meetup_Date{}
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3763,7 +3815,7 @@ func (x *Meetup_Date) String() string {
 func (*Meetup_Date) ProtoMessage() {}
 
 func (x *Meetup_Date) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3776,7 +3828,7 @@ func (x *Meetup_Date) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Meetup_Date.ProtoReflect.Descriptor instead.
 func (*Meetup_Date) Descriptor() ([]byte, []int) {
-	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52, 0}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0}
 }
 
 func (x *Meetup_Date) GetStartsAt() int64 {
@@ -3989,7 +4041,10 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\"4\n" +
 	"\x16DownloadMeetupResponse\x12\x1a\n" +
-	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"P\n" +
+	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"t\n" +
+	"\x18ListRestOfMeetupsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12/\n" +
+	"\x04list\x18\x02 \x01(\v2\x1b.kith.v1.ListMeetupsRequestR\x04list\"P\n" +
 	"\x15MaySeeAttendeeRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
@@ -4102,7 +4157,7 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
 	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:L\x9a\xb5\x18H\b\xbe\x03\x1a(to show your events in your calendar app*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
-	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xc4\r\n" +
+	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xb1\x0e\n" +
 	"\aMeetups\x12`\n" +
 	"\x06Create\x12\x1c.kith.v1.CreateMeetupRequest\x1a\x1d.kith.v1.CreateMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
 	"\x03Get\x12\x19.kith.v1.GetMeetupRequest\x1a\x1a.kith.v1.GetMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
@@ -4115,7 +4170,8 @@ const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\tAttendees\x12\x1f.kith.v1.MeetupAttendeesRequest\x1a .kith.v1.MeetupAttendeesResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12n\n" +
 	"\x0eRemoveAttendee\x12\x1e.kith.v1.RemoveAttendeeRequest\x1a\x1f.kith.v1.RemoveAttendeeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
 	"\aCheckIn\x12\x17.kith.v1.CheckInRequest\x1a\x18.kith.v1.CheckInResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
-	"\bDownload\x12\x1e.kith.v1.DownloadMeetupRequest\x1a\x1f.kith.v1.DownloadMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12i\n" +
+	"\bDownload\x12\x1e.kith.v1.DownloadMeetupRequest\x1a\x1f.kith.v1.DownloadMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12k\n" +
+	"\bListRest\x12!.kith.v1.ListRestOfMeetupsRequest\x1a\x1c.kith.v1.ListMeetupsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12i\n" +
 	"\x0eMaySeeAttendee\x12\x1e.kith.v1.MaySeeAttendeeRequest\x1a\x1f.kith.v1.MaySeeAttendeeResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x04Tick\x12\x1a.kith.v1.TickMeetupRequest\x1a\x1b.kith.v1.TickMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12`\n" +
 	"\n" +
@@ -4145,7 +4201,7 @@ func file_actors_feature_meetups_meetups_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_meetups_meetups_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_actors_feature_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_actors_feature_meetups_meetups_proto_goTypes = []any{
 	(Attendance_State)(0),            // 0: kith.v1.Attendance.State
 	(Meetup_Date_Stage)(0),           // 1: kith.v1.Meetup.Date.Stage
@@ -4176,47 +4232,48 @@ var file_actors_feature_meetups_meetups_proto_goTypes = []any{
 	(*CheckInResponse)(nil),          // 26: kith.v1.CheckInResponse
 	(*DownloadMeetupRequest)(nil),    // 27: kith.v1.DownloadMeetupRequest
 	(*DownloadMeetupResponse)(nil),   // 28: kith.v1.DownloadMeetupResponse
-	(*MaySeeAttendeeRequest)(nil),    // 29: kith.v1.MaySeeAttendeeRequest
-	(*MaySeeAttendeeResponse)(nil),   // 30: kith.v1.MaySeeAttendeeResponse
-	(*TickMeetupRequest)(nil),        // 31: kith.v1.TickMeetupRequest
-	(*TickMeetupResponse)(nil),       // 32: kith.v1.TickMeetupResponse
-	(*NotifyAttendeesRequest)(nil),   // 33: kith.v1.NotifyAttendeesRequest
-	(*NotifyAttendeesResponse)(nil),  // 34: kith.v1.NotifyAttendeesResponse
-	(*AbandonMeetupRequest)(nil),     // 35: kith.v1.AbandonMeetupRequest
-	(*AbandonMeetupResponse)(nil),    // 36: kith.v1.AbandonMeetupResponse
-	(*ApplyMeetupBlockRequest)(nil),  // 37: kith.v1.ApplyMeetupBlockRequest
-	(*ApplyMeetupBlockResponse)(nil), // 38: kith.v1.ApplyMeetupBlockResponse
-	(*DropMeetupsRequest)(nil),       // 39: kith.v1.DropMeetupsRequest
-	(*DropMeetupsResponse)(nil),      // 40: kith.v1.DropMeetupsResponse
-	(*OpenCalendarRequest)(nil),      // 41: kith.v1.OpenCalendarRequest
-	(*OpenCalendarResponse)(nil),     // 42: kith.v1.OpenCalendarResponse
-	(*ListCalendarsRequest)(nil),     // 43: kith.v1.ListCalendarsRequest
-	(*ListCalendarsResponse)(nil),    // 44: kith.v1.ListCalendarsResponse
-	(*CalendarItem)(nil),             // 45: kith.v1.CalendarItem
-	(*CloseCalendarRequest)(nil),     // 46: kith.v1.CloseCalendarRequest
-	(*CloseCalendarResponse)(nil),    // 47: kith.v1.CloseCalendarResponse
-	(*CalendarOwnerRequest)(nil),     // 48: kith.v1.CalendarOwnerRequest
-	(*CalendarOwnerResponse)(nil),    // 49: kith.v1.CalendarOwnerResponse
-	(*ReadCalendarRequest)(nil),      // 50: kith.v1.ReadCalendarRequest
-	(*ReadCalendarResponse)(nil),     // 51: kith.v1.ReadCalendarResponse
-	(*MeetupChanged)(nil),            // 52: kith.v1.MeetupChanged
-	(*AttendanceChanged)(nil),        // 53: kith.v1.AttendanceChanged
-	(*Meetup)(nil),                   // 54: kith.v1.Meetup
-	(*MeetupAddress)(nil),            // 55: kith.v1.MeetupAddress
-	(*OpenMeetup)(nil),               // 56: kith.v1.OpenMeetup
-	(*MeetupTally)(nil),              // 57: kith.v1.MeetupTally
-	(*MeetupAnswer)(nil),             // 58: kith.v1.MeetupAnswer
-	(*MeetupTicket)(nil),             // 59: kith.v1.MeetupTicket
-	(*Calendar)(nil),                 // 60: kith.v1.Calendar
-	(*CalendarsChanged)(nil),         // 61: kith.v1.CalendarsChanged
-	(*Meetup_Date)(nil),              // 62: kith.v1.Meetup.Date
-	(*Readers)(nil),                  // 63: kith.v1.Readers
-	(PostNotice_Why)(0),              // 64: kith.v1.PostNotice.Why
+	(*ListRestOfMeetupsRequest)(nil), // 29: kith.v1.ListRestOfMeetupsRequest
+	(*MaySeeAttendeeRequest)(nil),    // 30: kith.v1.MaySeeAttendeeRequest
+	(*MaySeeAttendeeResponse)(nil),   // 31: kith.v1.MaySeeAttendeeResponse
+	(*TickMeetupRequest)(nil),        // 32: kith.v1.TickMeetupRequest
+	(*TickMeetupResponse)(nil),       // 33: kith.v1.TickMeetupResponse
+	(*NotifyAttendeesRequest)(nil),   // 34: kith.v1.NotifyAttendeesRequest
+	(*NotifyAttendeesResponse)(nil),  // 35: kith.v1.NotifyAttendeesResponse
+	(*AbandonMeetupRequest)(nil),     // 36: kith.v1.AbandonMeetupRequest
+	(*AbandonMeetupResponse)(nil),    // 37: kith.v1.AbandonMeetupResponse
+	(*ApplyMeetupBlockRequest)(nil),  // 38: kith.v1.ApplyMeetupBlockRequest
+	(*ApplyMeetupBlockResponse)(nil), // 39: kith.v1.ApplyMeetupBlockResponse
+	(*DropMeetupsRequest)(nil),       // 40: kith.v1.DropMeetupsRequest
+	(*DropMeetupsResponse)(nil),      // 41: kith.v1.DropMeetupsResponse
+	(*OpenCalendarRequest)(nil),      // 42: kith.v1.OpenCalendarRequest
+	(*OpenCalendarResponse)(nil),     // 43: kith.v1.OpenCalendarResponse
+	(*ListCalendarsRequest)(nil),     // 44: kith.v1.ListCalendarsRequest
+	(*ListCalendarsResponse)(nil),    // 45: kith.v1.ListCalendarsResponse
+	(*CalendarItem)(nil),             // 46: kith.v1.CalendarItem
+	(*CloseCalendarRequest)(nil),     // 47: kith.v1.CloseCalendarRequest
+	(*CloseCalendarResponse)(nil),    // 48: kith.v1.CloseCalendarResponse
+	(*CalendarOwnerRequest)(nil),     // 49: kith.v1.CalendarOwnerRequest
+	(*CalendarOwnerResponse)(nil),    // 50: kith.v1.CalendarOwnerResponse
+	(*ReadCalendarRequest)(nil),      // 51: kith.v1.ReadCalendarRequest
+	(*ReadCalendarResponse)(nil),     // 52: kith.v1.ReadCalendarResponse
+	(*MeetupChanged)(nil),            // 53: kith.v1.MeetupChanged
+	(*AttendanceChanged)(nil),        // 54: kith.v1.AttendanceChanged
+	(*Meetup)(nil),                   // 55: kith.v1.Meetup
+	(*MeetupAddress)(nil),            // 56: kith.v1.MeetupAddress
+	(*OpenMeetup)(nil),               // 57: kith.v1.OpenMeetup
+	(*MeetupTally)(nil),              // 58: kith.v1.MeetupTally
+	(*MeetupAnswer)(nil),             // 59: kith.v1.MeetupAnswer
+	(*MeetupTicket)(nil),             // 60: kith.v1.MeetupTicket
+	(*Calendar)(nil),                 // 61: kith.v1.Calendar
+	(*CalendarsChanged)(nil),         // 62: kith.v1.CalendarsChanged
+	(*Meetup_Date)(nil),              // 63: kith.v1.Meetup.Date
+	(*Readers)(nil),                  // 64: kith.v1.Readers
+	(PostNotice_Why)(0),              // 65: kith.v1.PostNotice.Why
 }
 var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Attendance.state:type_name -> kith.v1.Attendance.State
 	2,  // 1: kith.v1.MeetupItem.mine:type_name -> kith.v1.Attendance
-	63, // 2: kith.v1.CreateMeetupRequest.readers:type_name -> kith.v1.Readers
+	64, // 2: kith.v1.CreateMeetupRequest.readers:type_name -> kith.v1.Readers
 	3,  // 3: kith.v1.GetMeetupResponse.meetup:type_name -> kith.v1.MeetupItem
 	3,  // 4: kith.v1.ListMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
 	3,  // 5: kith.v1.MyMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
@@ -4224,62 +4281,65 @@ var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	2,  // 7: kith.v1.AnswerMeetupResponse.mine:type_name -> kith.v1.Attendance
 	0,  // 8: kith.v1.MeetupAttendeesRequest.state:type_name -> kith.v1.Attendance.State
 	22, // 9: kith.v1.MeetupAttendeesResponse.people:type_name -> kith.v1.Attendee
-	64, // 10: kith.v1.NotifyAttendeesRequest.why:type_name -> kith.v1.PostNotice.Why
-	45, // 11: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
-	62, // 12: kith.v1.Meetup.dates:type_name -> kith.v1.Meetup.Date
-	0,  // 13: kith.v1.MeetupAnswer.state:type_name -> kith.v1.Attendance.State
-	1,  // 14: kith.v1.Meetup.Date.stage:type_name -> kith.v1.Meetup.Date.Stage
-	4,  // 15: kith.v1.Meetups.Create:input_type -> kith.v1.CreateMeetupRequest
-	6,  // 16: kith.v1.Meetups.Get:input_type -> kith.v1.GetMeetupRequest
-	8,  // 17: kith.v1.Meetups.List:input_type -> kith.v1.ListMeetupsRequest
-	10, // 18: kith.v1.Meetups.Mine:input_type -> kith.v1.MyMeetupsRequest
-	12, // 19: kith.v1.Meetups.Change:input_type -> kith.v1.ChangeMeetupRequest
-	14, // 20: kith.v1.Meetups.Move:input_type -> kith.v1.MoveMeetupRequest
-	16, // 21: kith.v1.Meetups.Cancel:input_type -> kith.v1.CancelMeetupRequest
-	18, // 22: kith.v1.Meetups.Answer:input_type -> kith.v1.AnswerMeetupRequest
-	20, // 23: kith.v1.Meetups.Attendees:input_type -> kith.v1.MeetupAttendeesRequest
-	23, // 24: kith.v1.Meetups.RemoveAttendee:input_type -> kith.v1.RemoveAttendeeRequest
-	25, // 25: kith.v1.Meetups.CheckIn:input_type -> kith.v1.CheckInRequest
-	27, // 26: kith.v1.Meetups.Download:input_type -> kith.v1.DownloadMeetupRequest
-	29, // 27: kith.v1.Meetups.MaySeeAttendee:input_type -> kith.v1.MaySeeAttendeeRequest
-	31, // 28: kith.v1.Meetups.Tick:input_type -> kith.v1.TickMeetupRequest
-	33, // 29: kith.v1.Meetups.NotifyPage:input_type -> kith.v1.NotifyAttendeesRequest
-	35, // 30: kith.v1.Meetups.Abandon:input_type -> kith.v1.AbandonMeetupRequest
-	37, // 31: kith.v1.Meetups.ApplyBlock:input_type -> kith.v1.ApplyMeetupBlockRequest
-	39, // 32: kith.v1.Meetups.DropPage:input_type -> kith.v1.DropMeetupsRequest
-	41, // 33: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
-	43, // 34: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
-	46, // 35: kith.v1.Calendars.Close:input_type -> kith.v1.CloseCalendarRequest
-	48, // 36: kith.v1.Calendars.Owner:input_type -> kith.v1.CalendarOwnerRequest
-	50, // 37: kith.v1.Calendars.Read:input_type -> kith.v1.ReadCalendarRequest
-	5,  // 38: kith.v1.Meetups.Create:output_type -> kith.v1.CreateMeetupResponse
-	7,  // 39: kith.v1.Meetups.Get:output_type -> kith.v1.GetMeetupResponse
-	9,  // 40: kith.v1.Meetups.List:output_type -> kith.v1.ListMeetupsResponse
-	11, // 41: kith.v1.Meetups.Mine:output_type -> kith.v1.MyMeetupsResponse
-	13, // 42: kith.v1.Meetups.Change:output_type -> kith.v1.ChangeMeetupResponse
-	15, // 43: kith.v1.Meetups.Move:output_type -> kith.v1.MoveMeetupResponse
-	17, // 44: kith.v1.Meetups.Cancel:output_type -> kith.v1.CancelMeetupResponse
-	19, // 45: kith.v1.Meetups.Answer:output_type -> kith.v1.AnswerMeetupResponse
-	21, // 46: kith.v1.Meetups.Attendees:output_type -> kith.v1.MeetupAttendeesResponse
-	24, // 47: kith.v1.Meetups.RemoveAttendee:output_type -> kith.v1.RemoveAttendeeResponse
-	26, // 48: kith.v1.Meetups.CheckIn:output_type -> kith.v1.CheckInResponse
-	28, // 49: kith.v1.Meetups.Download:output_type -> kith.v1.DownloadMeetupResponse
-	30, // 50: kith.v1.Meetups.MaySeeAttendee:output_type -> kith.v1.MaySeeAttendeeResponse
-	32, // 51: kith.v1.Meetups.Tick:output_type -> kith.v1.TickMeetupResponse
-	34, // 52: kith.v1.Meetups.NotifyPage:output_type -> kith.v1.NotifyAttendeesResponse
-	36, // 53: kith.v1.Meetups.Abandon:output_type -> kith.v1.AbandonMeetupResponse
-	38, // 54: kith.v1.Meetups.ApplyBlock:output_type -> kith.v1.ApplyMeetupBlockResponse
-	40, // 55: kith.v1.Meetups.DropPage:output_type -> kith.v1.DropMeetupsResponse
-	42, // 56: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
-	44, // 57: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse
-	47, // 58: kith.v1.Calendars.Close:output_type -> kith.v1.CloseCalendarResponse
-	49, // 59: kith.v1.Calendars.Owner:output_type -> kith.v1.CalendarOwnerResponse
-	51, // 60: kith.v1.Calendars.Read:output_type -> kith.v1.ReadCalendarResponse
-	38, // [38:61] is the sub-list for method output_type
-	15, // [15:38] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	8,  // 10: kith.v1.ListRestOfMeetupsRequest.list:type_name -> kith.v1.ListMeetupsRequest
+	65, // 11: kith.v1.NotifyAttendeesRequest.why:type_name -> kith.v1.PostNotice.Why
+	46, // 12: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
+	63, // 13: kith.v1.Meetup.dates:type_name -> kith.v1.Meetup.Date
+	0,  // 14: kith.v1.MeetupAnswer.state:type_name -> kith.v1.Attendance.State
+	1,  // 15: kith.v1.Meetup.Date.stage:type_name -> kith.v1.Meetup.Date.Stage
+	4,  // 16: kith.v1.Meetups.Create:input_type -> kith.v1.CreateMeetupRequest
+	6,  // 17: kith.v1.Meetups.Get:input_type -> kith.v1.GetMeetupRequest
+	8,  // 18: kith.v1.Meetups.List:input_type -> kith.v1.ListMeetupsRequest
+	10, // 19: kith.v1.Meetups.Mine:input_type -> kith.v1.MyMeetupsRequest
+	12, // 20: kith.v1.Meetups.Change:input_type -> kith.v1.ChangeMeetupRequest
+	14, // 21: kith.v1.Meetups.Move:input_type -> kith.v1.MoveMeetupRequest
+	16, // 22: kith.v1.Meetups.Cancel:input_type -> kith.v1.CancelMeetupRequest
+	18, // 23: kith.v1.Meetups.Answer:input_type -> kith.v1.AnswerMeetupRequest
+	20, // 24: kith.v1.Meetups.Attendees:input_type -> kith.v1.MeetupAttendeesRequest
+	23, // 25: kith.v1.Meetups.RemoveAttendee:input_type -> kith.v1.RemoveAttendeeRequest
+	25, // 26: kith.v1.Meetups.CheckIn:input_type -> kith.v1.CheckInRequest
+	27, // 27: kith.v1.Meetups.Download:input_type -> kith.v1.DownloadMeetupRequest
+	29, // 28: kith.v1.Meetups.ListRest:input_type -> kith.v1.ListRestOfMeetupsRequest
+	30, // 29: kith.v1.Meetups.MaySeeAttendee:input_type -> kith.v1.MaySeeAttendeeRequest
+	32, // 30: kith.v1.Meetups.Tick:input_type -> kith.v1.TickMeetupRequest
+	34, // 31: kith.v1.Meetups.NotifyPage:input_type -> kith.v1.NotifyAttendeesRequest
+	36, // 32: kith.v1.Meetups.Abandon:input_type -> kith.v1.AbandonMeetupRequest
+	38, // 33: kith.v1.Meetups.ApplyBlock:input_type -> kith.v1.ApplyMeetupBlockRequest
+	40, // 34: kith.v1.Meetups.DropPage:input_type -> kith.v1.DropMeetupsRequest
+	42, // 35: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
+	44, // 36: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
+	47, // 37: kith.v1.Calendars.Close:input_type -> kith.v1.CloseCalendarRequest
+	49, // 38: kith.v1.Calendars.Owner:input_type -> kith.v1.CalendarOwnerRequest
+	51, // 39: kith.v1.Calendars.Read:input_type -> kith.v1.ReadCalendarRequest
+	5,  // 40: kith.v1.Meetups.Create:output_type -> kith.v1.CreateMeetupResponse
+	7,  // 41: kith.v1.Meetups.Get:output_type -> kith.v1.GetMeetupResponse
+	9,  // 42: kith.v1.Meetups.List:output_type -> kith.v1.ListMeetupsResponse
+	11, // 43: kith.v1.Meetups.Mine:output_type -> kith.v1.MyMeetupsResponse
+	13, // 44: kith.v1.Meetups.Change:output_type -> kith.v1.ChangeMeetupResponse
+	15, // 45: kith.v1.Meetups.Move:output_type -> kith.v1.MoveMeetupResponse
+	17, // 46: kith.v1.Meetups.Cancel:output_type -> kith.v1.CancelMeetupResponse
+	19, // 47: kith.v1.Meetups.Answer:output_type -> kith.v1.AnswerMeetupResponse
+	21, // 48: kith.v1.Meetups.Attendees:output_type -> kith.v1.MeetupAttendeesResponse
+	24, // 49: kith.v1.Meetups.RemoveAttendee:output_type -> kith.v1.RemoveAttendeeResponse
+	26, // 50: kith.v1.Meetups.CheckIn:output_type -> kith.v1.CheckInResponse
+	28, // 51: kith.v1.Meetups.Download:output_type -> kith.v1.DownloadMeetupResponse
+	9,  // 52: kith.v1.Meetups.ListRest:output_type -> kith.v1.ListMeetupsResponse
+	31, // 53: kith.v1.Meetups.MaySeeAttendee:output_type -> kith.v1.MaySeeAttendeeResponse
+	33, // 54: kith.v1.Meetups.Tick:output_type -> kith.v1.TickMeetupResponse
+	35, // 55: kith.v1.Meetups.NotifyPage:output_type -> kith.v1.NotifyAttendeesResponse
+	37, // 56: kith.v1.Meetups.Abandon:output_type -> kith.v1.AbandonMeetupResponse
+	39, // 57: kith.v1.Meetups.ApplyBlock:output_type -> kith.v1.ApplyMeetupBlockResponse
+	41, // 58: kith.v1.Meetups.DropPage:output_type -> kith.v1.DropMeetupsResponse
+	43, // 59: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
+	45, // 60: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse
+	48, // 61: kith.v1.Calendars.Close:output_type -> kith.v1.CloseCalendarResponse
+	50, // 62: kith.v1.Calendars.Owner:output_type -> kith.v1.CalendarOwnerResponse
+	52, // 63: kith.v1.Calendars.Read:output_type -> kith.v1.ReadCalendarResponse
+	40, // [40:64] is the sub-list for method output_type
+	16, // [16:40] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_meetups_meetups_proto_init() }
@@ -4297,7 +4357,7 @@ func file_actors_feature_meetups_meetups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_meetups_meetups_proto_rawDesc), len(file_actors_feature_meetups_meetups_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -3902,6 +3902,55 @@ export interface ListCommentsResponse {
   deletes?: boolean;
 }
 
+/** A PostItem is a post as the caller sees it. */
+export interface PostItem {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The author's user ID. Empty if their account was erased or the app sent the post. */
+  by?: string;
+  /** The author's rank in the tribe. Visible only to members. */
+  role?: Role;
+  content?: Content;
+  /** Unix milliseconds. Zero if never edited. */
+  edited_at?: number;
+  /** The post's audience. Only the author sees the list of chosen users. */
+  readers?: Readers;
+  likes?: number;
+  /** Whether the caller liked the post. */
+  liked?: boolean;
+  /** The number of comments, including comments hidden from the caller. */
+  comments?: number;
+  /** Up to 2 recent comments, oldest first. */
+  latest?: CommentItem[];
+  comments_closed?: boolean;
+  /** For a post on a page, the owner's user ID. */
+  page_of?: string;
+  /** For a post in a tribe, the tribe's name. */
+  tribe?: string;
+  /**
+   * The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
+   * estimates, accurate to about 5%.
+   */
+  views?: number;
+  /** See MessageSent.forwarded. Clients must display it. */
+  forwarded?: Forwarded;
+  /** See MessageSent.generated. Clients must display it. */
+  generated?: Generated;
+  /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
+  on_web?: boolean;
+}
+
+/**
+ * ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
+ * The list is empty if the conversation does not exist or the caller cannot read it.
+ */
+export interface ListPostsResponse {
+  posts?: PostItem[];
+  cursor?: string;
+}
+
 export interface OpenThreadRequest {
   /** The ID of the tribe or page. */
   conversation_id: number;
@@ -5357,55 +5406,6 @@ export interface AttendanceChanged {
  * Calendars.List to refresh.
  */
 export type CalendarsChanged = Record<string, never>;
-
-/** A PostItem is a post as the caller sees it. */
-export interface PostItem {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  /** The author's user ID. Empty if their account was erased or the app sent the post. */
-  by?: string;
-  /** The author's rank in the tribe. Visible only to members. */
-  role?: Role;
-  content?: Content;
-  /** Unix milliseconds. Zero if never edited. */
-  edited_at?: number;
-  /** The post's audience. Only the author sees the list of chosen users. */
-  readers?: Readers;
-  likes?: number;
-  /** Whether the caller liked the post. */
-  liked?: boolean;
-  /** The number of comments, including comments hidden from the caller. */
-  comments?: number;
-  /** Up to 2 recent comments, oldest first. */
-  latest?: CommentItem[];
-  comments_closed?: boolean;
-  /** For a post on a page, the owner's user ID. */
-  page_of?: string;
-  /** For a post in a tribe, the tribe's name. */
-  tribe?: string;
-  /**
-   * The number of unique viewers (see Posts.View), or zero if there are fewer than 5. Counts above 500 are
-   * estimates, accurate to about 5%.
-   */
-  views?: number;
-  /** See MessageSent.forwarded. Clients must display it. */
-  forwarded?: Forwarded;
-  /** See MessageSent.generated. Clients must display it. */
-  generated?: Generated;
-  /** Whether anyone can read the post without an account, at /t/<conversation_id>/<seq>. */
-  on_web?: boolean;
-}
-
-/**
- * ListPostsResponse is a page of posts. A page can be short or empty; keep paging until `cursor` is empty.
- * The list is empty if the conversation does not exist or the caller cannot read it.
- */
-export interface ListPostsResponse {
-  posts?: PostItem[];
-  cursor?: string;
-}
 
 export type DiscoveryItemKind =
   | 'KIND_UNSPECIFIED'
