@@ -44,7 +44,7 @@ func BenchmarkPeople(b *testing.B) {
 			all = append(all, fmt.Sprintf(`{"id":%d,"subscribe":{"channel":"p:%s"}}`, i+2, id))
 			end = append(end, fmt.Sprintf(`{"id":%d,"unsubscribe":{"channel":"p:%s"}}`, i+100, id))
 		}
-		began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published()
+		began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published(entity.Ref{})
 		for b.Loop() {
 			s.Receive([]byte(strings.Join(all, "\n")))
 			w.await(s, `"subscribe":`, len(all))
@@ -52,7 +52,7 @@ func BenchmarkPeople(b *testing.B) {
 			w.await(s, `"unsubscribe":`, len(all))
 		}
 		b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
-		b.ReportMetric(float64(w.host.Published()-revision), "commits")
+		b.ReportMetric(float64(w.host.Published(entity.Ref{})-revision), "commits")
 		s.Closed()
 	})
 }

@@ -34,12 +34,12 @@ func BenchmarkRoom(b *testing.B) {
 	measure := func(method string, req func(i int) proto.Message) {
 		b.Run(method, func(b *testing.B) {
 			b.ReportAllocs()
-			began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published()
+			began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published(entity.Ref{})
 			for i := 0; b.Loop(); i++ {
 				w.call(me, method, req(i))
 			}
 			b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
-			b.ReportMetric(float64(w.host.Published()-revision)/float64(b.N), "fsyncs/op")
+			b.ReportMetric(float64(w.host.Published(entity.Ref{})-revision)/float64(b.N), "fsyncs/op")
 		})
 	}
 	measure("Messages.Send", func(i int) proto.Message {

@@ -31,11 +31,14 @@ type visibilityClass struct {
 	chosen, covered, onWeb, expired bool
 }
 
-// NewPostFilter returns the PostFilter for the caller, in a conversation with posts or comments.
-func NewPostFilter(v entity.Viewer) *PostFilter {
+// NewPostFilter returns the PostFilter for the caller, in a conversation with posts or comments. In a
+// thread, access is as for ThreadScope.
+func NewPostFilter(v entity.Viewer, access *pb.PostAccessResponse) *PostFilter {
 	s := &PostFilter{reader: NewReader(v, v.Caller()), settings: map[uint64]*pb.PostSettings{}, loaded: map[uint64]bool{}, hidden: map[visibilityClass]bool{}}
 	if IsThread(v) && !v.Caller().IsTenant() {
-		s.parent = ParentPostAccess(v, v.Caller().User)
+		if s.parent = access; access == nil || Of(v).GetDissolvedAt() != 0 {
+			s.parent = ParentPostAccess(v, v.Caller().User)
+		}
 	}
 	return s
 }
@@ -60,10 +63,10 @@ func (s *PostFilter) Hides(seq uint64, author uint32) bool {
 
 // PrefetchPostFilter prefetches the asks of PostFilter.Hides for messages, which yields a limited number of
 // seqs with their authors' member numbers.
-func PrefetchPostFilter(v *entity.View, messages iter.Seq2[uint64, uint32]) {
+func PrefetchPostFilter(v *entity.View, access *pb.PostAccessResponse, messages iter.Seq2[uint64, uint32]) {
 	var filter *PostFilter // Created lazily, because a single store does not prefetch.
 	onePerClass := func(yield func(uint64, uint32) bool) {
-		filter = NewPostFilter(v)
+		filter = NewPostFilter(v, access)
 		seen := map[visibilityClass]bool{}
 		for seq, author := range messages {
 			class := filter.classOf(seq, author)
@@ -78,7 +81,7 @@ func PrefetchPostFilter(v *entity.View, messages iter.Seq2[uint64, uint32]) {
 
 // PrefetchPosts prefetches the caller's access to the posts among the span seqs below before.
 func PrefetchPosts(v *entity.View, before, span uint64) {
-	PrefetchPostFilter(v, func(yield func(uint64, uint32) bool) {
+	PrefetchPostFilter(v, nil, func(yield func(uint64, uint32) bool) {
 		v.ScanRawMessages(before, func(seq uint64, author uint32, _ []byte) bool { return before-seq <= span && yield(seq, author) })
 	})
 }
@@ -90,7 +93,7 @@ const maxSkippedClasses = 200
 // member can publish thousands of them. It returns the seq of the first post that it did not skip, or 0 if
 // there is none. found is false if it stopped at a limit. Call PrefetchPosts first.
 func SkipHiddenPosts(v *entity.View, before, span uint64) (next uint64, found bool) {
-	filter := NewPostFilter(v)
+	filter := NewPostFilter(v, nil)
 	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
 		switch {
 		case before-seq > span || len(filter.hidden) == maxSkippedClasses:

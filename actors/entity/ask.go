@@ -79,6 +79,7 @@ type PendingAsk struct {
 	Req    Message
 
 	key       string // equal for identical asks; in a query, the encoded Call
+	since     uint64 // see ChangeQuery.Since
 	unlimited bool   // made inside View.Unlimited
 	answered  bool
 	reply     proto.Message

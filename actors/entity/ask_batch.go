@@ -26,6 +26,9 @@ type Batch struct {
 	Reply   []byte // an encoded pb.PeerAnswers
 
 	asks [][]*PendingAsk // identical asks are grouped, and sent once
+
+	wantsRevision bool
+	revision      uint64 // of the snapshot that answered, if wantsRevision is set
 }
 
 // WithStores returns a copy of r whose queries reach all other entities through stores. Entities on the
@@ -55,6 +58,9 @@ func (r *Registry) answerBatch(rows Reader, request []byte, env Env) (answers *p
 	v.now, v.query.Env, v.query.asks = env.Now, env, int(batch.Budget)
 	answers = &pb.PeerAnswers{Answers: Each(v, batch.Asks, v.answerPeer)}
 	answers.Spent = batch.Budget - uint32(v.query.asks)
+	if batch.WantsRevision {
+		answers.Revision = v.revision()
+	}
 	return answers, Outcome{}
 }
 
@@ -66,6 +72,9 @@ func (v *View) answerPeer(ask *pb.PeerAsk) *pb.PeerAnswer {
 	}
 	if err != nil {
 		panic(storageFault{err})
+	}
+	if v.unchangedSince(c.To, ask.Since) {
+		return &pb.PeerAnswer{NilReply: true}
 	}
 	q := &PendingAsk{Method: c.Method, To: c.To, Caller: c.Caller, Req: c.Req.(Message)}
 	if ask.Unlimited {
@@ -93,14 +102,10 @@ type queueKey struct {
 // enqueue adds an ask to the next round trip. A duplicate is free: interleaved branches all miss a cache
 // that the first of them would have filled on a single store.
 func (s *queryState) enqueue(q *PendingAsk) {
-	call, err := (&Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}).Marshal()
-	if err != nil {
-		panic(storageFault{err})
-	}
 	if s.queue == nil {
 		s.queue = &askQueue{index: map[queueKey]int{}}
 	}
-	q.key, s.branch.asked = string(call), true
+	q.key, s.branch.asked = q.encodeCall(), true
 	key := queueKey{q.key, q.unlimited}
 	if i, ok := s.queue.index[key]; ok {
 		s.queue.groups[i] = append(s.queue.groups[i], q)
@@ -111,8 +116,15 @@ func (s *queryState) enqueue(q *PendingAsk) {
 	s.queue.groups = append(s.queue.groups, []*PendingAsk{q})
 }
 
-// sendBatches answers the queued asks with one batch per store. If a store fails, it aborts the call,
-// because a handler would mistake the error for a hidden or missing item.
+func (q *PendingAsk) encodeCall() string {
+	call, err := (&Call{Method: q.Method, To: q.To, Caller: q.Caller, Req: q.Req}).Marshal()
+	if err != nil {
+		panic(storageFault{err})
+	}
+	return string(call)
+}
+
+// sendBatches answers the queued asks with one batch per store.
 func (v *View) sendBatches() {
 	var batches []*Batch
 	for _, group := range v.query.queue.groups {
@@ -125,6 +137,12 @@ func (v *View) sendBatches() {
 		batches[i].asks = append(batches[i].asks, group)
 	}
 	v.query.queue = nil
+	v.exchange(batches)
+}
+
+// exchange makes one round trip. If a store fails, it aborts the call, because a handler would mistake the
+// error for a hidden or missing item.
+func (v *View) exchange(batches []*Batch) {
 	for _, b := range batches {
 		b.encode(v.query.asks)
 	}
@@ -138,9 +156,9 @@ func (v *View) sendBatches() {
 
 // encode sets b.Request. Every store gets the whole remaining budget, and the sender checks their sum.
 func (b *Batch) encode(budget int) {
-	request := &pb.PeerAsks{Budget: uint32(budget)}
+	request := &pb.PeerAsks{Budget: uint32(budget), WantsRevision: b.wantsRevision}
 	for _, group := range b.asks {
-		request.Asks = append(request.Asks, &pb.PeerAsk{Call: []byte(group[0].key), Unlimited: group[0].unlimited})
+		request.Asks = append(request.Asks, &pb.PeerAsk{Call: []byte(group[0].key), Unlimited: group[0].unlimited, Since: group[0].since})
 	}
 	b.Request = mustMarshal(request)
 }
@@ -164,6 +182,7 @@ func (b *Batch) decode() (spent int) {
 			q.decodeAnswer(a)
 		}
 	}
+	b.revision = reply.Revision
 	return int(reply.Spent)
 }
 

@@ -34,6 +34,7 @@ func (r *Registry) Subscriptions(rows Reader, viewer Caller, pol *policy.Policy)
 type LogState struct {
 	Seq           uint64 // of the last event
 	Revision      uint64 // of the last event
+	At            int64  // of the last event, in Unix milliseconds
 	Epoch         string // see Position.Epoch
 	PushToMembers bool   // see Position.PushToMembers
 }
@@ -48,7 +49,7 @@ func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnatio
 	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol)
 	v.readLast().prefetch = prefetchRange(rows, v.key(origins.num, nil), logStatePrefetch)
 	origin, _ := origins.Get(v)
-	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), Epoch: v.epochOf(incarnation, origin.GetRevision()), PushToMembers: v.pushToMembers()}, nil
+	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), At: v.Head().At, Epoch: v.epochOf(incarnation, origin.GetRevision()), PushToMembers: v.pushToMembers()}, nil
 }
 
 // Position returns the position of a subscriber who is fully caught up.

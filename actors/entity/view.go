@@ -97,12 +97,6 @@ func (v *View) Online() bool {
 	return v.query != nil && v.query.Online != nil && v.query.Online(v.ref)
 }
 
-// UnchangedSince reports whether an entity is known to be unchanged since a revision, so that a query can
-// skip it.
-func (v *View) UnchangedSince(ref Ref, since uint64) bool {
-	return v.query != nil && v.query.LastWrite != nil && v.query.LastWrite(ref) <= since
-}
-
 // DirectNumber returns the number of the direct conversation of two users.
 func (v *View) DirectNumber(a, b string) uint64 { return v.reg.secret.DirectNumber(v.ref.Tenant, a, b) }
 
@@ -124,16 +118,6 @@ func (v *View) KeyedHash(purpose string, parts ...string) []byte {
 // HashPhone returns the keyed hash that is stored in place of a phone number.
 func (v *View) HashPhone(digits uint64) string {
 	return v.reg.secret.HashPhone(v.ref.Tenant, digits)
-}
-
-// Revision returns the number of the last commit in the durable view, of any entity. Rows and
-// events with larger revisions are newer than this view.
-func (v *View) Revision() uint64 {
-	revision, _, err := ReadRevision(v.reader())
-	if err != nil {
-		panic(storageFault{err})
-	}
-	return revision
 }
 
 // Incarnation returns the random number of the store. Revisions of different incarnations cannot

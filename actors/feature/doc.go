@@ -232,7 +232,9 @@
 //   - Paginate lists with entity.ParsePage and entity.TakePage (see privacy/blocks.go). Measure
 //     items that contain messages with entity.EncodedSize.
 //   - For incremental sync, set revisioned: true on the table. Each row then holds the revision of
-//     its commit, and v.Revision() returns the latest (see dialogs/sync.go).
+//     its commit. entity.AskChanged returns the latest revisions of all stores, and queries the
+//     entities that have changed. Compare a row only with Revisions.Of(its entity); see
+//     dialogs/sync.go.
 //
 // Access control:
 //

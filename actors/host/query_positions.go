@@ -18,9 +18,9 @@ const (
 	maxTellWaits = 250
 )
 
-// Published returns the revision of the last commit whose events have all been published. A
-// view may show later ones already.
-func (r *Replica) Published() uint64 { return r.published.Load() }
+// Published returns the revision of the last commit whose events have all been published, in the store
+// that holds an entity. A view may show later ones already.
+func (r *Replica) Published(entity.Ref) uint64 { return r.published.Load() }
 
 // InitialPositions reads the log positions for a connecting device: the user's own log, up to MaxChannels
 // recent conversations, and the logs in heard, which maps each log to the last seq that the device
@@ -135,7 +135,10 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 		_, asked := heard[s.Ref]
 		return !s.PushToMembers && !asked
 	})
-	slices.SortFunc(found, func(a, b subscribedLog) int { return cmp.Compare(b.Revision, a.Revision) })
+	// Revisions order only the logs of one store, so they just break ties, where any order is correct.
+	slices.SortFunc(found, func(a, b subscribedLog) int {
+		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Revision, a.Revision))
+	})
 	return found
 }
 
@@ -147,7 +150,7 @@ type headCache [headShards]headShard
 const (
 	// headShards is the number of locks, to avoid contention.
 	headShards = 64
-	// maxHeads limits the entries per shard. A full cache has 131,072 entries and uses about 14 MB.
+	// maxHeads limits the entries per shard. A full cache has 131,072 entries and uses about 16 MB.
 	maxHeads = 2048
 )
 
@@ -178,7 +181,7 @@ func (h *headCache) update(e *entity.Event) {
 	case e.LastFor != 0 || e.Audience != nil && at.known && at.PushToMembers == e.Audience.Subscribers:
 		delete(s.of, e.Ref)
 	default:
-		at.Seq, at.Revision = e.Seq, e.Revision
+		at.Seq, at.Revision, at.At = e.Seq, e.Revision, e.At
 	}
 }
 
@@ -217,7 +220,7 @@ func (h *headCache) put(ref entity.Ref, room *cachedHead, read entity.LogState) 
 		return read
 	}
 	if room.Seq > read.Seq {
-		read.Seq, read.Revision = room.Seq, room.Revision
+		read.Seq, read.Revision, read.At = room.Seq, room.Revision, room.At
 	}
 	room.LogState, room.known = read, true
 	return read

@@ -377,6 +377,22 @@ func (m *DissolveResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *DissolveResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *DissolveResponse) CloneVT() *DissolveResponse { return ProtoClone(m).(*DissolveResponse) }
 
+func (m *MemberIdsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MemberIdsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MemberIdsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MemberIdsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MemberIdsRequest) CloneVT() *MemberIdsRequest { return ProtoClone(m).(*MemberIdsRequest) }
+
+func (m *MemberIdsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MemberIdsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MemberIdsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MemberIdsResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *MemberIdsResponse) CloneVT() *MemberIdsResponse { return ProtoClone(m).(*MemberIdsResponse) }
+
 func (m *MembersToInviteRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *MembersToInviteRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *MembersToInviteRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -178,6 +178,7 @@ type PeerAsks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Asks          []*PeerAsk             `protobuf:"bytes,1,rep,name=asks,proto3" json:"asks,omitempty"`
 	Budget        uint32                 `protobuf:"varint,2,opt,name=budget,proto3" json:"budget,omitempty"` // The number of nested asks that the queries may make in total.
+	WantsRevision bool                   `protobuf:"varint,3,opt,name=wants_revision,json=wantsRevision,proto3" json:"wants_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,10 +227,18 @@ func (x *PeerAsks) GetBudget() uint32 {
 	return 0
 }
 
+func (x *PeerAsks) GetWantsRevision() bool {
+	if x != nil {
+		return x.WantsRevision
+	}
+	return false
+}
+
 type PeerAsk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`            // An encoded PeerCall.
 	Unlimited     bool                   `protobuf:"varint,2,opt,name=unlimited,proto3" json:"unlimited,omitempty"` // The query's nested asks do not count toward the budget.
+	Since         uint64                 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`         // If set, the reply may be nil if the entity is unwritten since this revision.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -278,12 +287,20 @@ func (x *PeerAsk) GetUnlimited() bool {
 	return false
 }
 
+func (x *PeerAsk) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 type PeerAnswers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Answers       []*PeerAnswer          `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`                                  // In the order of the asks.
 	Spent         uint32                 `protobuf:"varint,2,opt,name=spent,proto3" json:"spent,omitempty"`                                     // The part of the budget that was used.
 	Failure       *ErrorInfo             `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`                                  // If set, there are no answers, and the whole call fails.
 	ExceededLimit string                 `protobuf:"bytes,4,opt,name=exceeded_limit,json=exceededLimit,proto3" json:"exceeded_limit,omitempty"` // The limit that caused the failure, if any.
+	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`                               // The revision of the snapshot that answered, if it was requested.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -344,6 +361,13 @@ func (x *PeerAnswers) GetExceededLimit() string {
 		return x.ExceededLimit
 	}
 	return ""
+}
+
+func (x *PeerAnswers) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
 }
 
 type PeerAnswer struct {
@@ -946,18 +970,21 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\x06device\x18\x05 \x01(\tR\x06device\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
-	"\arequest\x18\a \x01(\fR\arequest\"H\n" +
+	"\arequest\x18\a \x01(\fR\arequest\"o\n" +
 	"\bPeerAsks\x12$\n" +
 	"\x04asks\x18\x01 \x03(\v2\x10.kith.v1.PeerAskR\x04asks\x12\x16\n" +
-	"\x06budget\x18\x02 \x01(\rR\x06budget\";\n" +
+	"\x06budget\x18\x02 \x01(\rR\x06budget\x12%\n" +
+	"\x0ewants_revision\x18\x03 \x01(\bR\rwantsRevision\"Q\n" +
 	"\aPeerAsk\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1c\n" +
-	"\tunlimited\x18\x02 \x01(\bR\tunlimited\"\xa7\x01\n" +
+	"\tunlimited\x18\x02 \x01(\bR\tunlimited\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x04R\x05since\"\xc3\x01\n" +
 	"\vPeerAnswers\x12-\n" +
 	"\aanswers\x18\x01 \x03(\v2\x13.kith.v1.PeerAnswerR\aanswers\x12\x14\n" +
 	"\x05spent\x18\x02 \x01(\rR\x05spent\x12,\n" +
 	"\afailure\x18\x03 \x01(\v2\x12.kith.v1.ErrorInfoR\afailure\x12%\n" +
-	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\"i\n" +
+	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\x12\x1a\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\"i\n" +
 	"\n" +
 	"PeerAnswer\x12\x14\n" +
 	"\x05reply\x18\x01 \x01(\fR\x05reply\x12(\n" +

@@ -72,6 +72,7 @@ func (m *PeerAsks) CloneVT() *PeerAsks {
 	}
 	r := new(PeerAsks)
 	r.Budget = m.Budget
+	r.WantsRevision = m.WantsRevision
 	if rhs := m.Asks; rhs != nil {
 		tmpContainer := make([]*PeerAsk, len(rhs))
 		for k, v := range rhs {
@@ -96,6 +97,7 @@ func (m *PeerAsk) CloneVT() *PeerAsk {
 	}
 	r := new(PeerAsk)
 	r.Unlimited = m.Unlimited
+	r.Since = m.Since
 	if rhs := m.Call; rhs != nil {
 		tmpBytes := make([]byte, len(rhs))
 		copy(tmpBytes, rhs)
@@ -120,6 +122,7 @@ func (m *PeerAnswers) CloneVT() *PeerAnswers {
 	r.Spent = m.Spent
 	r.Failure = m.Failure.CloneVT()
 	r.ExceededLimit = m.ExceededLimit
+	r.Revision = m.Revision
 	if rhs := m.Answers; rhs != nil {
 		tmpContainer := make([]*PeerAnswer, len(rhs))
 		for k, v := range rhs {
@@ -514,6 +517,16 @@ func (m *PeerAsks) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WantsRevision {
+		i--
+		if m.WantsRevision {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.Budget != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Budget))
 		i--
@@ -564,6 +577,11 @@ func (m *PeerAsk) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Since != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Since))
+		i--
+		dAtA[i] = 0x18
+	}
 	if m.Unlimited {
 		i--
 		if m.Unlimited {
@@ -613,6 +631,11 @@ func (m *PeerAnswers) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Revision != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Revision))
+		i--
+		dAtA[i] = 0x28
 	}
 	if len(m.ExceededLimit) > 0 {
 		i -= len(m.ExceededLimit)
@@ -1304,6 +1327,9 @@ func (m *PeerAsks) SizeVT() (n int) {
 	if m.Budget != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Budget))
 	}
+	if m.WantsRevision {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1320,6 +1346,9 @@ func (m *PeerAsk) SizeVT() (n int) {
 	}
 	if m.Unlimited {
 		n += 2
+	}
+	if m.Since != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Since))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1347,6 +1376,9 @@ func (m *PeerAnswers) SizeVT() (n int) {
 	l = len(m.ExceededLimit)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Revision != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Revision))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2022,6 +2054,26 @@ func (m *PeerAsks) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WantsRevision", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.WantsRevision = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -2127,6 +2179,25 @@ func (m *PeerAsk) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Unlimited = bool(v != 0)
+		case 3:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Since", wireType)
+			}
+			m.Since = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Since |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -2299,6 +2370,25 @@ func (m *PeerAnswers) UnmarshalVT(dAtA []byte) error {
 			}
 			m.ExceededLimit = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Revision", wireType)
+			}
+			m.Revision = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Revision |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

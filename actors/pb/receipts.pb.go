@@ -844,7 +844,8 @@ type StateRequest struct {
 	// Return the events committed in the revisions (since, until]. If `since` is 0, no events are returned.
 	Since         uint64 `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
 	Until         uint64 `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`
-	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // The maximum number of events. The most recent ones are returned.
+	Limit         uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`                                // The maximum number of events. The most recent ones are returned.
+	CheckAuthor   bool   `protobuf:"varint,5,opt,name=check_author,json=checkAuthor,proto3" json:"check_author,omitempty"` // Set `author_acquainted` in the response.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -907,6 +908,13 @@ func (x *StateRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *StateRequest) GetCheckAuthor() bool {
+	if x != nil {
+		return x.CheckAuthor
+	}
+	return false
+}
+
 type StateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	State *DialogState           `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
@@ -918,11 +926,13 @@ type StateResponse struct {
 	// Whether the device must reload, because some missed changes were deleted or cannot be determined.
 	Reset_ bool `protobuf:"varint,5,opt,name=reset,proto3" json:"reset,omitempty"`
 	// The seqs of messages that the caller deleted for themselves in (since, until].
-	Hidden        []uint64    `protobuf:"varint,6,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
-	Info          *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent if the caller is no longer a member.
-	At            int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in DialogSummaryResponse. Set only if `until` is set.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hidden []uint64    `protobuf:"varint,6,rep,packed,name=hidden,proto3" json:"hidden,omitempty"`
+	Info   *DialogInfo `protobuf:"bytes,7,opt,name=info,proto3" json:"info,omitempty"` // Absent if the caller is no longer a member.
+	At     int64       `protobuf:"varint,8,opt,name=at,proto3" json:"at,omitempty"`    // As in DialogSummaryResponse. Set only if `until` is set.
+	// Whether this group makes the author of `state.last` an acquaintance of the caller.
+	AuthorAcquainted bool `protobuf:"varint,9,opt,name=author_acquainted,json=authorAcquainted,proto3" json:"author_acquainted,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StateResponse) Reset() {
@@ -1009,6 +1019,13 @@ func (x *StateResponse) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *StateResponse) GetAuthorAcquainted() bool {
+	if x != nil {
+		return x.AuthorAcquainted
+	}
+	return false
 }
 
 // DialogInfo contains what a client needs to render a conversation's list entry, header and available
@@ -1665,12 +1682,13 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06unread\x18\x03 \x01(\rR\x06unread\x12\x1a\n" +
-	"\bmentions\x18\x04 \x01(\rR\bmentions\"y\n" +
+	"\bmentions\x18\x04 \x01(\rR\bmentions\"\x9c\x01\n" +
 	"\fStateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x04R\x05until\x12\x14\n" +
-	"\x05limit\x18\x04 \x01(\rR\x05limit\"\xf8\x01\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\x12!\n" +
+	"\fcheck_author\x18\x05 \x01(\bR\vcheckAuthor\"\xa5\x02\n" +
 	"\rStateResponse\x12*\n" +
 	"\x05state\x18\x01 \x01(\v2\x14.kith.v1.DialogStateR\x05state\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12&\n" +
@@ -1679,7 +1697,8 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x05reset\x18\x05 \x01(\bR\x05reset\x12\x16\n" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
-	"\x02at\x18\b \x01(\x03R\x02at\"\xcf\x03\n" +
+	"\x02at\x18\b \x01(\x03R\x02at\x12+\n" +
+	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xcf\x03\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +

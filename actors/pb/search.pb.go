@@ -1200,11 +1200,12 @@ type SearchPartRequest struct {
 	Max            *SearchCost            `protobuf:"bytes,6,opt,name=max,proto3" json:"max,omitempty"`                               // The read budget.
 	// Only results that sort in [since, before) can still make the page. Both are in Unix milliseconds, and
 	// zero means no limit.
-	Since         int64  `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
-	Before        int64  `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
-	BeforeComment uint64 `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // For the post at before_seq - 1, searches only comments before this seq. Zero means all.
-	Threads       uint32 `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Searches at most this many of the newest threads. Zero pages through all threads.
-	FromAbove     bool   `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // Set when a tribe or page queries a thread after checking access to its post.
+	Since         int64               `protobuf:"varint,7,opt,name=since,proto3" json:"since,omitempty"`
+	Before        int64               `protobuf:"varint,8,opt,name=before,proto3" json:"before,omitempty"`
+	BeforeComment uint64              `protobuf:"varint,9,opt,name=before_comment,json=beforeComment,proto3" json:"before_comment,omitempty"` // For the post at before_seq - 1, searches only comments before this seq. Zero means all.
+	Threads       uint32              `protobuf:"varint,10,opt,name=threads,proto3" json:"threads,omitempty"`                                 // Searches at most this many of the newest threads. Zero pages through all threads.
+	FromAbove     bool                `protobuf:"varint,11,opt,name=from_above,json=fromAbove,proto3" json:"from_above,omitempty"`            // Set when a tribe or page queries a thread after checking access to its post.
+	Access        *PostAccessResponse `protobuf:"bytes,12,opt,name=access,proto3" json:"access,omitempty"`                                    // With from_above, the caller's access to the post. If absent, the thread asks.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1314,6 +1315,13 @@ func (x *SearchPartRequest) GetFromAbove() bool {
 		return x.FromAbove
 	}
 	return false
+}
+
+func (x *SearchPartRequest) GetAccess() *PostAccessResponse {
+	if x != nil {
+		return x.Access
+	}
+	return nil
 }
 
 type SearchPartResponse struct {
@@ -1807,7 +1815,7 @@ var File_actors_feature_search_search_proto protoreflect.FileDescriptor
 
 const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xa2\x02\n" +
+	"\"actors/feature/search/search.proto\x12\akith.v1\x1a\"actors/feature/people/people.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\x1a&actors/conversation/conversation.proto\"\xa2\x02\n" +
 	"\fSearchFilter\x12\x14\n" +
 	"\x05words\x18\x01 \x01(\tR\x05words\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
@@ -1891,7 +1899,7 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x18\n" +
-	"\x16ForgetFrequentResponse\"\xeb\x02\n" +
+	"\x16ForgetFrequentResponse\"\xa0\x03\n" +
 	"\x11SearchPartRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12-\n" +
 	"\x06filter\x18\x02 \x01(\v2\x15.kith.v1.SearchFilterR\x06filter\x12\x14\n" +
@@ -1906,7 +1914,8 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\athreads\x18\n" +
 	" \x01(\rR\athreads\x12\x1d\n" +
 	"\n" +
-	"from_above\x18\v \x01(\bR\tfromAbove\"\xe0\x01\n" +
+	"from_above\x18\v \x01(\bR\tfromAbove\x123\n" +
+	"\x06access\x18\f \x01(\v2\x1b.kith.v1.PostAccessResponseR\x06access\"\xe0\x01\n" +
 	"\x12SearchPartResponse\x12+\n" +
 	"\x05found\x18\x01 \x03(\v2\x15.kith.v1.FoundMessageR\x05found\x12/\n" +
 	"\astopped\x18\x02 \x01(\v2\x15.kith.v1.FoundMessageR\astopped\x12'\n" +
@@ -2000,6 +2009,7 @@ var file_actors_feature_search_search_proto_goTypes = []any{
 	(*FrequentForgotten)(nil),      // 28: kith.v1.FrequentForgotten
 	(*PersonItem)(nil),             // 29: kith.v1.PersonItem
 	(Conversation_Type)(0),         // 30: kith.v1.Conversation.Type
+	(*PostAccessResponse)(nil),     // 31: kith.v1.PostAccessResponse
 }
 var file_actors_feature_search_search_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.SearchFilter.kind:type_name -> kith.v1.SearchFilter.Kind
@@ -2016,36 +2026,37 @@ var file_actors_feature_search_search_proto_depIdxs = []int32{
 	14, // 11: kith.v1.FrequentResponse.groups:type_name -> kith.v1.FrequentDialog
 	1,  // 12: kith.v1.SearchPartRequest.filter:type_name -> kith.v1.SearchFilter
 	21, // 13: kith.v1.SearchPartRequest.max:type_name -> kith.v1.SearchCost
-	5,  // 14: kith.v1.SearchPartResponse.found:type_name -> kith.v1.FoundMessage
-	5,  // 15: kith.v1.SearchPartResponse.stopped:type_name -> kith.v1.FoundMessage
-	21, // 16: kith.v1.SearchPartResponse.cost:type_name -> kith.v1.SearchCost
-	2,  // 17: kith.v1.Search.Messages:input_type -> kith.v1.SearchMessagesRequest
-	3,  // 18: kith.v1.Search.Within:input_type -> kith.v1.SearchWithinRequest
-	7,  // 19: kith.v1.Search.Names:input_type -> kith.v1.SearchNamesRequest
-	10, // 20: kith.v1.Search.Members:input_type -> kith.v1.SearchMembersRequest
-	12, // 21: kith.v1.Search.Frequent:input_type -> kith.v1.FrequentRequest
-	15, // 22: kith.v1.Search.SetFrequent:input_type -> kith.v1.SetFrequentRequest
-	17, // 23: kith.v1.Search.ForgetFrequent:input_type -> kith.v1.ForgetFrequentRequest
-	19, // 24: kith.v1.Search.Part:input_type -> kith.v1.SearchPartRequest
-	22, // 25: kith.v1.Search.Threads:input_type -> kith.v1.SearchThreadsRequest
-	24, // 26: kith.v1.Search.Title:input_type -> kith.v1.SearchTitleRequest
-	25, // 27: kith.v1.Search.Rate:input_type -> kith.v1.RateDialogRequest
-	4,  // 28: kith.v1.Search.Messages:output_type -> kith.v1.SearchMessagesResponse
-	4,  // 29: kith.v1.Search.Within:output_type -> kith.v1.SearchMessagesResponse
-	8,  // 30: kith.v1.Search.Names:output_type -> kith.v1.SearchNamesResponse
-	11, // 31: kith.v1.Search.Members:output_type -> kith.v1.SearchMembersResponse
-	13, // 32: kith.v1.Search.Frequent:output_type -> kith.v1.FrequentResponse
-	16, // 33: kith.v1.Search.SetFrequent:output_type -> kith.v1.SetFrequentResponse
-	18, // 34: kith.v1.Search.ForgetFrequent:output_type -> kith.v1.ForgetFrequentResponse
-	20, // 35: kith.v1.Search.Part:output_type -> kith.v1.SearchPartResponse
-	23, // 36: kith.v1.Search.Threads:output_type -> kith.v1.SearchThreadsResponse
-	9,  // 37: kith.v1.Search.Title:output_type -> kith.v1.FoundConversation
-	26, // 38: kith.v1.Search.Rate:output_type -> kith.v1.RateDialogResponse
-	28, // [28:39] is the sub-list for method output_type
-	17, // [17:28] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	31, // 14: kith.v1.SearchPartRequest.access:type_name -> kith.v1.PostAccessResponse
+	5,  // 15: kith.v1.SearchPartResponse.found:type_name -> kith.v1.FoundMessage
+	5,  // 16: kith.v1.SearchPartResponse.stopped:type_name -> kith.v1.FoundMessage
+	21, // 17: kith.v1.SearchPartResponse.cost:type_name -> kith.v1.SearchCost
+	2,  // 18: kith.v1.Search.Messages:input_type -> kith.v1.SearchMessagesRequest
+	3,  // 19: kith.v1.Search.Within:input_type -> kith.v1.SearchWithinRequest
+	7,  // 20: kith.v1.Search.Names:input_type -> kith.v1.SearchNamesRequest
+	10, // 21: kith.v1.Search.Members:input_type -> kith.v1.SearchMembersRequest
+	12, // 22: kith.v1.Search.Frequent:input_type -> kith.v1.FrequentRequest
+	15, // 23: kith.v1.Search.SetFrequent:input_type -> kith.v1.SetFrequentRequest
+	17, // 24: kith.v1.Search.ForgetFrequent:input_type -> kith.v1.ForgetFrequentRequest
+	19, // 25: kith.v1.Search.Part:input_type -> kith.v1.SearchPartRequest
+	22, // 26: kith.v1.Search.Threads:input_type -> kith.v1.SearchThreadsRequest
+	24, // 27: kith.v1.Search.Title:input_type -> kith.v1.SearchTitleRequest
+	25, // 28: kith.v1.Search.Rate:input_type -> kith.v1.RateDialogRequest
+	4,  // 29: kith.v1.Search.Messages:output_type -> kith.v1.SearchMessagesResponse
+	4,  // 30: kith.v1.Search.Within:output_type -> kith.v1.SearchMessagesResponse
+	8,  // 31: kith.v1.Search.Names:output_type -> kith.v1.SearchNamesResponse
+	11, // 32: kith.v1.Search.Members:output_type -> kith.v1.SearchMembersResponse
+	13, // 33: kith.v1.Search.Frequent:output_type -> kith.v1.FrequentResponse
+	16, // 34: kith.v1.Search.SetFrequent:output_type -> kith.v1.SetFrequentResponse
+	18, // 35: kith.v1.Search.ForgetFrequent:output_type -> kith.v1.ForgetFrequentResponse
+	20, // 36: kith.v1.Search.Part:output_type -> kith.v1.SearchPartResponse
+	23, // 37: kith.v1.Search.Threads:output_type -> kith.v1.SearchThreadsResponse
+	9,  // 38: kith.v1.Search.Title:output_type -> kith.v1.FoundConversation
+	26, // 39: kith.v1.Search.Rate:output_type -> kith.v1.RateDialogResponse
+	29, // [29:40] is the sub-list for method output_type
+	18, // [18:29] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_search_search_proto_init() }
@@ -2054,6 +2065,7 @@ func file_actors_feature_search_search_proto_init() {
 		return
 	}
 	file_actors_feature_people_people_proto_init()
+	file_actors_feature_posts_post_items_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_conversation_conversation_proto_init()
 	type x struct{}

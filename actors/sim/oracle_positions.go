@@ -17,7 +17,7 @@ func (d *driver) connect() {
 	}
 	node, heads := w.anyReplica()
 	node.InitialPositions(owner, nil, heard, func(got entity.InitialPositions) {
-		if problem := d.checkInitialPositions(owner, got, node.Published(), heads); problem != "" {
+		if problem := d.checkInitialPositions(owner, got, node.Published(owner.Ref()), heads); problem != "" {
 			w.fail("%s/%s received wrong initial positions: %s", owner.User, owner.Device, problem)
 		}
 	})

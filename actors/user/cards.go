@@ -21,6 +21,9 @@ var (
 type CardQuery struct {
 	UserID string
 	Via    uint64 // a group that the user shares with the caller, or 0
+
+	// Acquainted replaces Via if the group has already confirmed that the two are acquainted.
+	Acquainted bool
 }
 
 // Cards returns the requested users' cards as the caller may see them. It must run on the caller's entity.
@@ -29,6 +32,7 @@ func Cards(v *entity.View, who []CardQuery) []entity.Answer[*pb.PersonItem] {
 	asks := make([]*pb.CardRequest, len(who))
 	for i, w := range who {
 		asks[i] = &pb.CardRequest{UserId: w.UserID, Direct: HasDirect(v, v.Person(w.UserID))}
+		asks[i].Acquainted = w.Acquainted && !asks[i].Direct
 	}
 	resolveAcquaintance(v, who, asks)
 	cards := make([]entity.Answer[*pb.PersonItem], len(who))

@@ -40,8 +40,7 @@ func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
 	if req.ConversationId == 0 {
 		return false
 	}
-	shared, err := entity.Ask[*pb.AcquaintedResponse](v, req)
-	return err == nil && len(shared.UserIds) > 0
+	return len(entity.AskOptional[*pb.AcquaintedResponse](v, req).GetUserIds()) > 0
 }
 
 // QueryStatus returns a user's status, such as whether they are suspended. Call it from a different

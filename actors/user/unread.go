@@ -1,6 +1,10 @@
 package user
 
 import (
+	"cmp"
+	"iter"
+	"slices"
+
 	"kith/actors/entity"
 	"kith/actors/pb"
 )
@@ -11,8 +15,8 @@ const spareUnreadReads = 100
 // UnreadCounts caches the unread count of each of a user's dialogs, including archived ones but
 // excluding muted and hidden dialogs and message requests. The zero value is an empty cache.
 type UnreadCounts struct {
-	revision uint64         // when the counts were computed
-	dialogs  []dialogUnread // sorted by conversation ID
+	revisions entity.Revisions // when the counts were computed
+	dialogs   []dialogUnread   // sorted by conversation ID
 }
 
 type dialogUnread struct {
@@ -24,8 +28,8 @@ type dialogUnread struct {
 // conversations queried. It queries only conversations that have changed since t was computed. Like the
 // totals of Dialogs.List, it covers only as many dialogs as one query's budget allows.
 func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int) {
-	now = UnreadCounts{revision: v.Revision(), dialogs: make([]dialogUnread, 0, len(t.dialogs))}
-	known, most := t.dialogs, min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
+	now.dialogs = make([]dialogUnread, 0, len(t.dialogs))
+	most := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)-spareUnreadReads)
 	for key, d := range Dialogs.Scan(v, nil) {
 		if read == most {
 			break
@@ -34,19 +38,52 @@ func (t UnreadCounts) Refresh(v *entity.View) (now UnreadCounts, read, asked int
 		if d.Left || d.Side == pb.Side_ASKED || d.GetSettings().GetHidden() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli() {
 			continue
 		}
-		id := key.Conversation
-		for len(known) > 0 && known[0].conversation < id {
-			known = known[1:]
+		now.dialogs = append(now.dialogs, dialogUnread{conversation: key.Conversation})
+	}
+	revisions, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{
+		Refs:  now.refs(v.Self().Tenant),
+		Since: t.countedAt,
+		Request: func(ref entity.Ref) entity.Message {
+			return &pb.DialogSummaryRequest{ConversationId: ref.ID, Count: true}
+		},
+	})
+	now.revisions = revisions
+	for i := range now.dialogs {
+		d := &now.dialogs[i]
+		if summary := summaries(entity.Conversation(v.Self().Tenant, d.conversation)); summary.Reply == nil && summary.Err == nil {
+			d.unread, _ = t.find(d.conversation)
+		} else {
+			d.unread = summary.Reply.GetUnread() // Non-members get a count of 0.
+			asked++
 		}
-		if len(known) > 0 && known[0].conversation == id && v.UnchangedSince(entity.Conversation(v.Self().Tenant, id), t.revision) {
-			now.dialogs = append(now.dialogs, known[0])
-			continue
-		}
-		asked++
-		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: id, Count: true}) // Non-members get a count of 0.
-		now.dialogs = append(now.dialogs, dialogUnread{id, seen.GetUnread()})
 	}
 	return now, read, asked
+}
+
+func (t UnreadCounts) refs(tenant entity.Tenant) iter.Seq[entity.Ref] {
+	return func(yield func(entity.Ref) bool) {
+		for _, d := range t.dialogs {
+			if !yield(entity.Conversation(tenant, d.conversation)) {
+				return
+			}
+		}
+	}
+}
+
+// countedAt returns the revision of a conversation's cached count, or 0 if there is none.
+func (t UnreadCounts) countedAt(ref entity.Ref) uint64 {
+	if _, ok := t.find(ref.ID); !ok {
+		return 0
+	}
+	return t.revisions.Of(ref)
+}
+
+func (t UnreadCounts) find(conversation uint64) (unread uint32, ok bool) {
+	i, ok := slices.BinarySearchFunc(t.dialogs, conversation, func(d dialogUnread, id uint64) int { return cmp.Compare(d.conversation, id) })
+	if !ok {
+		return 0, false
+	}
+	return t.dialogs[i].unread, true
 }
 
 // Total returns the number of unread messages across all cached dialogs.

@@ -38,7 +38,7 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 		case c.needsPosition():
 			unconfirmed++
 		case !c.ending || c.stage != stageKnown || c.lags():
-		case s.ended > s.hub.backend.Published():
+		case c.ended > s.hub.backend.Published(c.id.of(s.caller.Tenant)):
 			ending = true // Keep the channel until its final event is published, or that event would re-add it.
 		default:
 			s.remove(c, unsubscribedLeft)
@@ -149,7 +149,7 @@ func (s *Session) applyPosition(c *channel, p entity.Position) {
 		if c.pos == noPosition {
 			c.pos = p.Since
 		}
-		s.noteEnd(p)
+		c.noteEnd(p)
 		c.needsRecheck, c.ending, c.head = false, c.ending || p.Ended, max(c.head, p.Head)
 	}
 	if c.stage == stageUnannounced {
@@ -160,9 +160,9 @@ func (s *Session) applyPosition(c *channel, p entity.Position) {
 
 // noteEnd records that a channel ends. The event that ends it may not be published yet,
 // because commits are readable before their events are published. The caller holds mu.
-func (s *Session) noteEnd(p entity.Position) {
+func (c *channel) noteEnd(p entity.Position) {
 	if p.Ended {
-		s.ended = max(s.ended, p.Revision)
+		c.ended = max(c.ended, p.Revision)
 	}
 }
 

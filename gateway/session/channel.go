@@ -13,10 +13,11 @@ import (
 
 // A channel is a session's subscription to a log. It lags if pos < head.
 type channel struct {
-	id   logID
-	pos  uint64 // the last seq that was queued, or that the client reports as received
-	head uint64 // the last seq known to exist for the user
-	used uint32 // Session.clock at the last delivery, or on entering stageRequested
+	id    logID
+	pos   uint64 // the last seq that was queued, or that the client reports as received
+	head  uint64 // the last seq known to exist for the user
+	ended uint64 // the revision at which the channel was found to have ended, or 0
+	used  uint32 // Session.clock at the last delivery, or on entering stageRequested
 
 	stage stage
 	// watched is true if the client subscribed explicitly. Clients can unsubscribe only from watched

@@ -29,8 +29,8 @@ type Backend interface {
 	// received.
 	InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions))
 	// Published returns the revision of the last commit whose events have all been published
-	// to the hub.
-	Published() uint64
+	// to the hub, in the store that holds ref.
+	Published(ref entity.Ref) uint64
 	// Policy returns the policy of a tenant, or nil if there is no such tenant.
 	Policy(t entity.Tenant) *policy.Policy
 }

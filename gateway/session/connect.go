@@ -296,7 +296,6 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 	returns := a.sent[a.hub.Registry.Channel(a.caller.Ref(), a.caller.User)] != nil
 	a.compact = make([]compactChannel, 0, len(positions)-1)
 	results := make([]protocol.SubscribeResult, len(positions)) // One allocation instead of 200 (BenchmarkLogin).
-	published := a.hub.backend.Published()
 	for i, p := range positions {
 		name, result := a.hub.Registry.Channel(p.Ref, a.caller.User), &results[i]
 		request := a.sent[name]
@@ -306,7 +305,7 @@ func (a *connectAttempt) positionAll(positions []entity.Position, subs map[strin
 		switch {
 		case request == nil && p.JoinSeq > a.own.pos:
 			result = a.positionNew(p)
-		case p.Revision <= published && a.isUpToDate(p, request):
+		case p.Revision <= a.hub.backend.Published(p.Ref) && a.isUpToDate(p, request):
 			a.compact = append(a.compact, newCompactChannel(idOf(p.Ref), p.Head))
 			a.hub.subscribers.add(p.Ref, a.Session)
 			result.Recoverable, result.Positioned, result.Epoch, result.Offset = true, true, p.Epoch, p.Head
@@ -384,7 +383,7 @@ func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequ
 	}
 	c.pos, c.head, c.used = pos, head, s.nextActivity()
 	c.stage, c.ending = stageKnown, ended
-	s.noteEnd(p)
+	c.noteEnd(p)
 	s.behind = true
 	return &protocol.SubscribeResult{
 		Recoverable: true, Positioned: true, Epoch: p.Epoch, Offset: pos,

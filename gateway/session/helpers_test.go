@@ -155,7 +155,7 @@ func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Positio
 }
 
 // Published returns the last revision, because everything is published at once.
-func (fx *fixture) Published() uint64 { return fx.revision }
+func (fx *fixture) Published(entity.Ref) uint64 { return fx.revision }
 
 // InitialPositions uses the rows of the conversations instead of the user's own rows. The user
 // joined each conversation when their own log has an event about that, or else before the

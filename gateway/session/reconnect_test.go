@@ -85,7 +85,7 @@ type unpublishedBackend struct {
 	published uint64
 }
 
-func (b *unpublishedBackend) Published() uint64 { return b.published }
+func (b *unpublishedBackend) Published(entity.Ref) uint64 { return b.published }
 
 // Durable data can be read before it is published. That includes the event that a user
 // has left.

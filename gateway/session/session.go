@@ -54,7 +54,6 @@ type Session struct {
 	channels []channel        // all other non-compact channels, sorted by id
 	compact  []compactChannel // most recently active last
 	last     logID            // the log that was read last
-	ended    uint64           // highest revision at which a channel was found to have ended
 	clock    uint32           // logical clock for LRU channel eviction
 
 	waiting      []*protocol.Command // commands that arrived while connecting

@@ -21,7 +21,7 @@ type syncBackend struct {
 	mu sync.Mutex // guards the logs
 }
 
-func (b *syncBackend) Published() uint64 { return b.published.Load() }
+func (b *syncBackend) Published(entity.Ref) uint64 { return b.published.Load() }
 
 func (b *syncBackend) Submit(_ *entity.Call, done func(entity.Result)) {
 	done(entity.Result{Reply: &pb.ConnectDeviceResponse{}})

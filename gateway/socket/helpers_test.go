@@ -180,7 +180,7 @@ func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, _ map[e
 }
 
 // Published returns the revision of all events here, so that they count as published.
-func (fx *fixture) Published() uint64 { return 0 }
+func (fx *fixture) Published(entity.Ref) uint64 { return 0 }
 
 func (fx *fixture) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
 	fx.turns <- func() {

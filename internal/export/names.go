@@ -33,7 +33,7 @@ func (w *writer) loadNames(ids ...string) error {
 		some := unknown[:min(len(unknown), namesPerBatch)]
 		unknown = unknown[len(some):]
 		err := w.Source(func(v *entity.View) {
-			found, _ := entity.Ask[*pb.GetPeopleResponse](v, &pb.GetPeopleRequest{UserIds: some}) // On error, fall back to the IDs.
+			found := entity.AskOptional[*pb.GetPeopleResponse](v, &pb.GetPeopleRequest{UserIds: some}) // On error, fall back to the IDs.
 			for _, p := range found.GetPeople() {
 				w.names[p.UserId] = nameOf(p)
 			}
@@ -77,7 +77,7 @@ func (w *writer) loadTitle(id uint64) error {
 	err := w.Source(func(v *entity.View) {
 		dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
 		if peer = dialog.GetPeer(); peer == "" {
-			now, _ := entity.Ask[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Fails if the user was never a member.
+			now := entity.AskOptional[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Fails if the user was never a member.
 			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
 			if now.GetInfo().GetType() == pb.Conversation_THREAD {
 				title = w.say("Comments on a post")

@@ -2,6 +2,7 @@ package assistants
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -33,6 +34,16 @@ type visibleMessage struct {
 	sent *pb.MessageSent
 }
 
+func eventsOf(messages []visibleMessage) iter.Seq[*entity.Event] {
+	return func(yield func(*entity.Event) bool) {
+		for _, m := range messages {
+			if !yield(m.Event) {
+				return
+			}
+		}
+	}
+}
+
 // history omits earlier questions that were edited or rejected, because they would let text reach the
 // model without passing moderation.
 func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHistoryResponse, error) {
@@ -56,6 +67,7 @@ func history(v *entity.View, req *pb.AssistantHistoryRequest) (*pb.AssistantHist
 	}
 	var talked []visibleMessage
 	earlier, _ := latest(v, req.Question, 0, defaultScanned)
+	egress.Prefetch(eventsOf(earlier), len(earlier))
 	fresh := true // True while only forwarded messages separate s from the question.
 	for _, s := range earlier {
 		switch fresh = fresh && s.sent.Forwarded != nil; {
@@ -149,6 +161,7 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 		return 0
 	}
 	egress, room := conversation.NewEgressFilter(v), budgetOf(req)
+	egress.Prefetch(eventsOf(found), len(found))
 	for _, s := range found {
 		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
 			resp.LeftOut++
@@ -204,6 +217,7 @@ func hasComments(v *entity.View, below uint64) bool {
 // the time range. Each thread applies its own access checks and egress filter.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
 	scope, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
+	prefetchThreads(v, scope, req, below)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		if looked++; looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
@@ -212,14 +226,13 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		if !scope.Allows(key.Seq) {
 			continue
 		}
-		one := req.CloneVT()
-		one.ConversationId, one.Comments = v.ThreadNumber(v.Self().ID, key.Seq), false
-		read, _ := entity.Ask[*pb.ReadPassagesResponse](v, one) // Skip a damaged thread and read the rest.
+		thread := v.ThreadNumber(v.Self().ID, key.Seq)
+		read := readThread(v, req, thread)
 		threads, effort = threads+1, effort+read.GetCost()
 		resp.LeftOut, resp.Partial = resp.LeftOut+read.GetLeftOut(), resp.Partial || read.GetPartial()
 		for _, p := range slices.Backward(read.GetPassages()) {
 			p = p.CloneVT()
-			p.Thread, p.Post = one.ConversationId, key.Seq
+			p.Thread, p.Post = thread, key.Seq
 			resp.Passages = append(resp.Passages, p)
 		}
 	}
@@ -228,6 +241,26 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 	if full := slices.IndexFunc(resp.Passages, func(p *pb.Passage) bool { return !room.take(p.Text) }); full >= 0 {
 		resp.Passages, resp.Partial = resp.Passages[:full], true
 	}
+}
+
+// prefetchThreads prefetches the asks of readComments.
+func prefetchThreads(v *entity.View, scope entity.ReadScope, req *pb.ReadPassagesRequest, below uint64) {
+	var visible []uint64
+	posts := conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below})
+	entity.Prefetch2(v, posts, defaultScanned, func(key pb.CommentedPostKey, _ *pb.CommentedPost) {
+		if scope.Allows(key.Seq) {
+			visible = append(visible, key.Seq)
+		}
+	})
+	slices.Sort(visible)
+	entity.Prefetch2(v, slices.Backward(visible), maxThreads, func(_ int, post uint64) { readThread(v, req, v.ThreadNumber(v.Self().ID, post)) })
+}
+
+// readThread returns nil if the thread is damaged, so that the other threads can still be read.
+func readThread(v *entity.View, req *pb.ReadPassagesRequest, thread uint64) *pb.ReadPassagesResponse {
+	one := req.CloneVT()
+	one.ConversationId, one.Comments = thread, false
+	return entity.AskOptional[*pb.ReadPassagesResponse](v, one)
 }
 
 // lacksGrant reports whether s is an earlier answer based on a grant that the current question does not
@@ -249,28 +282,28 @@ func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) 
 // the scan was cut short.
 func latest(v *entity.View, below uint64, since int64, most int) (found []visibleMessage, looked int) {
 	scope := v.ReadScope(v.Caller())
-	for _, in := range slices.Backward(scope.Intervals) {
-		start := below
-		if in.Through != 0 {
-			start = min(below, in.Through+1)
+	recent := func(yield func(*entity.Event) bool) {
+		for e := range conversation.ScanIntervals(v, scope, below) {
+			if e.At < since || !yield(e) {
+				return
+			}
 		}
-		v.MessagesBefore(start, func(e *entity.Event) bool {
-			if e.Seq < in.From || e.At < since {
-				return false
-			}
-			if looked++; looked <= most {
-				found = appendVisible(found, v.Visible(e, scope))
-			}
-			return looked <= most
-		})
+	}
+	v.PrefetchVisible(scope, recent, most)
+	for e := range recent {
+		if looked++; looked > most {
+			break
+		}
+		found = appendVisible(found, v.Visible(e, scope))
 	}
 	return found, looked
 }
 
 // chosen returns the messages at seqs that the caller can read, newest first.
 func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
-	scope := v.ReadScope(v.Caller())
-	for _, e := range eventsAt(v, seqs) {
+	scope, events := v.ReadScope(v.Caller()), eventsAt(v, seqs)
+	v.PrefetchVisible(scope, slices.Values(events), len(events))
+	for _, e := range events {
 		found = appendVisible(found, v.Visible(e, scope))
 	}
 	return found
@@ -278,11 +311,8 @@ func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
 
 // public is like chosen for a non-member, who can read only public posts.
 func public(v *entity.View, seqs []uint64) (found []visibleMessage) {
-	reader := conversation.NewReader(v, v.Caller())
-	for _, e := range eventsAt(v, seqs) {
-		if reader.CanRead(e) {
-			found = appendVisible(found, e)
-		}
+	for _, e := range conversation.NewReader(v, v.Caller()).Filter(eventsAt(v, seqs)) {
+		found = appendVisible(found, e)
 	}
 	return found
 }

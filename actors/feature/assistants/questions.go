@@ -1,6 +1,7 @@
 package assistants
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -61,10 +62,9 @@ func addressedAssistant(tx *entity.Tx, message *pb.MessageSent) string {
 	if info.Type != pb.Conversation_GROUP {
 		return ""
 	}
-	for _, id := range conversation.MentionedUsers(message) {
-		if isActiveAssistant(tx, id) {
-			return id
-		}
+	mentioned := conversation.MentionedUsers(message)
+	if i := slices.Index(entity.Each(tx, mentioned, func(id string) bool { return isActiveAssistant(tx, id) }), true); i >= 0 {
+		return mentioned[i]
 	}
 	if message.ReplyTo != 0 && conversation.PlainText(message.Content) != "" {
 		if replied := tx.Event(message.ReplyTo); replied != nil && isActiveAssistant(tx, replied.By) {

@@ -63,12 +63,11 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 	all := unreadDialogs(v)
 	slices.SortStableFunc(all, func(a, b unreadDialog) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
 	resp := &pb.MissedOverviewResponse{Others: uint32(max(0, len(all)-overviewDialogs))}
-	for _, d := range all[:min(len(all), overviewDialogs)] {
-		// An error means that the user has left or the conversation is damaged. Skip it and show the rest.
-		if m, _ := entity.Ask[*pb.MissedResponse](v, &pb.MissedRequest{ConversationId: d.id, Limit: overviewHighlights}); len(m.GetHighlights()) > 0 {
-			resp.Dialogs = append(resp.Dialogs, m)
-		}
-	}
+	resp.Dialogs = entity.Each(v, all[:min(len(all), overviewDialogs)], func(d unreadDialog) *pb.MissedResponse {
+		// A rejection means that the user has left or the conversation is damaged. Skip it and show the rest.
+		return entity.AskOptional[*pb.MissedResponse](v, &pb.MissedRequest{ConversationId: d.id, Limit: overviewHighlights})
+	})
+	resp.Dialogs = slices.DeleteFunc(resp.Dialogs, func(m *pb.MissedResponse) bool { return len(m.GetHighlights()) == 0 })
 	return resp, nil
 }
 
@@ -76,6 +75,8 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 // covers all dialogs for almost every user.
 func unreadDialogs(v *entity.View) (all []unreadDialog) {
 	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 2
+	var rows []*pb.Dialog
+	var reqs []*pb.DialogSummaryRequest
 	for key, d := range user.Dialogs.Scan(v, nil) {
 		if left--; left < 0 {
 			break
@@ -83,15 +84,18 @@ func unreadDialogs(v *entity.View) (all []unreadDialog) {
 		if d.Left || d.Side != pb.Side_SIDE_UNSPECIFIED || d.GetSettings().GetHidden() {
 			continue
 		}
-		seen, _ := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true}) // On error, treat the dialog as read.
+		rows, reqs = append(rows, d), append(reqs, &pb.DialogSummaryRequest{ConversationId: key.Conversation, Count: true})
+	}
+	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
+		id, d, seen := reqs[i].ConversationId, rows[i], summary.Reply // If the user has left, treat the dialog as read.
 		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
 		case seen.GetMentions() > 0:
-			all = append(all, unreadDialog{key.Conversation, 2, seen.At})
+			all = append(all, unreadDialog{id, 2, seen.At})
 		case seen.GetUnread() == 0 || aside:
 		case d.Peer != "":
-			all = append(all, unreadDialog{key.Conversation, 1, seen.At})
+			all = append(all, unreadDialog{id, 1, seen.At})
 		default:
-			all = append(all, unreadDialog{key.Conversation, 0, seen.At})
+			all = append(all, unreadDialog{id, 0, seen.At})
 		}
 	}
 	return all

@@ -1,6 +1,8 @@
 package catchup
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 
 	"kith/actors/conversation"
@@ -48,69 +50,104 @@ type message struct {
 }
 
 func (s *logRange) read() {
+	entity.PrefetchTogether(s.v, s.prefetch)
 	first := s.readLatest()
 	if s.partial {
 		s.readMentions(first)
 	}
-	for key, pin := range conversation.Pins.Scan(s.v, nil) { // A conversation has few pins, so a full scan is cheap.
-		if pin.Seq >= s.from && pin.By != s.me.Number && s.scope.Covers(pin.Seq) {
-			s.include(key.Seq).addReason(pb.Highlight_PINNED)
-		}
+	for seq := range s.pins {
+		s.include(seq).addReason(pb.Highlight_PINNED)
 	}
-	for _, m := range slices.Concat(s.messages, s.earlier) {
-		s.examine(m)
+	entity.Each(s.v, slices.Concat(s.messages, s.earlier), func(m *message) struct{} { s.examine(m); return struct{}{} })
+}
+
+// prefetch checks access to every message that read could open, in one round trip.
+func (s *logRange) prefetch() {
+	check := func(e *entity.Event) {
+		if e == nil || !s.scope.Covers(e.Seq) {
+			return
+		}
+		sent, _ := e.Body.(*pb.MessageSent)
+		entity.Together(s.v,
+			func() { entity.Each(s.v, []uint64{e.Seq, cmp.Or(sent.GetReplyTo(), e.Seq)}, s.scope.Allows) },
+			func() { entity.Each(s.v, []string{e.By, conversation.Originator(s.v, e)}, s.hasBlocked) },
+		)
+	}
+	entity.Together(s.v,
+		func() { entity.Prefetch(s.v, s.latest, s.maxLatest(), check) },
+		func() {
+			entity.Prefetch(s.v, s.mentions(s.v.Head().Seq+1, maxMessages+maxMentionRows), maxMessages+maxMentionRows, func(seq uint64) { check(s.v.Event(seq)) })
+		},
+		func() { entity.Prefetch(s.v, s.pins, maxMessages, func(seq uint64) { check(s.v.Event(seq)) }) },
+	)
+}
+
+// pins yields the seqs of the messages that other users pinned during the range.
+func (s *logRange) pins(yield func(uint64) bool) {
+	for key, pin := range conversation.Pins.Scan(s.v, nil) { // A conversation has few pins, so a full scan is cheap.
+		if pin.Seq >= s.from && pin.By != s.me.Number && s.scope.Covers(pin.Seq) && !yield(key.Seq) {
+			return
+		}
 	}
 }
 
 // readLatest scans the range backward until it reaches a limit, and returns the lowest seq scanned.
 func (s *logRange) readLatest() (first uint64) {
-	left, room, wrote, replies := maxMessages, maxBytes, false, map[uint64]uint32{}
-	if conversation.HasPosts(s.v) {
-		left = maxPosts
-	}
+	left, room, wrote, replies := s.maxLatest(), maxBytes, false, map[uint64]uint32{}
 	direct := conversation.Of(s.v).GetType() == pb.Conversation_DIRECT
-	for _, in := range slices.Backward(s.scope.Intervals) {
-		end := s.v.Head().Seq
-		if in.Through != 0 {
-			end = min(end, in.Through)
-		}
-		if end < s.from || s.partial {
+	for e := range s.latest {
+		if s.partial = left == 0 || room < 0; s.partial {
 			break
 		}
-		s.v.MessagesBefore(end+1, func(e *entity.Event) bool {
-			if e.Seq < max(s.from, in.From) {
-				return false
-			}
-			if s.partial = left == 0 || room < 0; s.partial {
-				return false
-			}
-			left, first = left-1, e.Seq
-			m := s.open(e)
-			if m == nil {
-				return true
-			}
-			room -= m.sent.SizeVT()
-			if replies[m.sent.ReplyTo]++; e.By == s.me.UserId {
-				wrote = true
-			} else {
-				m.replies, m.answered = replies[e.Seq], direct && wrote
-				s.messages, s.bySeq[e.Seq] = append(s.messages, m), m
-			}
-			return true
-		})
+		left, first = left-1, e.Seq
+		m := s.open(e)
+		if m == nil {
+			continue
+		}
+		room -= m.sent.SizeVT()
+		if replies[m.sent.ReplyTo]++; e.By == s.me.UserId {
+			wrote = true
+		} else {
+			m.replies, m.answered = replies[e.Seq], direct && wrote
+			s.messages, s.bySeq[e.Seq] = append(s.messages, m), m
+		}
 	}
 	return first
 }
 
-// readMentions adds the older messages that mention the caller, scanning backward from the given seq.
-func (s *logRange) readMentions(before uint64) {
-	left := maxMentionRows
-	for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
-		if left--; left < 0 || key.Seq < s.from || len(s.earlier) == maxEarlier {
+func (s *logRange) maxLatest() int {
+	if conversation.HasPosts(s.v) {
+		return maxPosts
+	}
+	return maxMessages
+}
+
+// latest yields the range's messages, newest first, including hidden ones.
+func (s *logRange) latest(yield func(*entity.Event) bool) {
+	for e := range conversation.ScanIntervals(s.v, s.scope, s.v.Head().Seq+1) {
+		if e.Seq < s.from || !yield(e) {
 			return
 		}
-		if slices.Contains(row.Members, s.me.Number) {
-			s.include(key.Seq)
+	}
+}
+
+// readMentions adds the older messages that mention the caller, scanning backward from the given seq.
+func (s *logRange) readMentions(before uint64) {
+	for seq := range s.mentions(before, maxMentionRows) {
+		if s.include(seq); len(s.earlier) == maxEarlier {
+			return
+		}
+	}
+}
+
+// mentions scans a limited number of rows, and yields the seqs below before that mention the caller.
+func (s *logRange) mentions(before uint64, rows int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		left := rows
+		for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
+			if left--; left < 0 || key.Seq < s.from || slices.Contains(row.Members, s.me.Number) && !yield(key.Seq) {
+				return
+			}
 		}
 	}
 }
@@ -176,7 +213,8 @@ func (s *logRange) examine(m *message) {
 	if g, _ := conversation.Meetups.Get(s.v, pb.MeetupKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
 		m.addReason(pb.Highlight_MEETUP)
 	}
-	thread, _ := entity.Ask[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // Keep the post even if its thread is damaged.
+	// Only the count is needed, so grant no access to the comments.
+	thread := entity.AskOptional[*pb.ThreadSummaryResponse](s.v, &pb.ThreadSummaryRequest{ConversationId: s.v.Self().ID, Seq: m.Seq, Access: &pb.PostAccessResponse{}}) // Keep the post even if its thread is damaged.
 	m.replies += thread.GetTotal()
 }
 

@@ -2,6 +2,7 @@ package dialogs
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -19,7 +20,8 @@ type listEntry struct {
 	rank uint32 // pin position if pinned dialogs come first; otherwise MaxUint32
 }
 
-// list sorts all dialogs by a cheap summary, and loads the full state only for the requested page.
+// list sorts all dialogs by a cheap summary, and loads the full state only for the requested page. It takes
+// at most four round trips: summaries, states, the states' tribes, and cards.
 func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -42,34 +44,41 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 	if end != 0 {
 		resp.Cursor = cursor{part: end}.String()
 	}
-	fill(v, resp, all, from, limit, room.bytes)
+	for from.id != 0 && len(all) > 0 && order(all[0], from.at()) <= 0 {
+		all = all[1:]
+	}
+	states := prefetchStates(v, stateRequests(all), limit, req.People)
+	if resp.Dialogs = fill(v, all[:min(len(all), limit)], states, room.bytes); len(resp.Dialogs) < len(all) {
+		last := all[len(resp.Dialogs)-1]
+		resp.Cursor = cursor{from.part, last.rank, last.item.At, last.item.ConversationId}.String()
+	}
 	if req.People {
-		resp.People = peopleIn(v, resp.Dialogs)
+		resp.People = peopleIn(v, resp.Dialogs, states)
 	}
 	return resp, nil
 }
 
-// fill adds the dialogs after a cursor to the page, with their state, until the page is full.
-// If there are more dialogs, it sets the cursor of the next page.
-func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, from cursor, limit, bytes int) {
-	for i, l := range all {
-		if from.id != 0 && order(l, from.at()) <= 0 {
-			continue
+func stateRequests(all []listEntry) iter.Seq[*pb.StateRequest] {
+	return func(yield func(*pb.StateRequest) bool) {
+		for _, l := range all {
+			if !yield(&pb.StateRequest{ConversationId: l.item.ConversationId}) {
+				return
+			}
 		}
-		fits := len(resp.Dialogs) < limit
-		if fits {
-			now := stateOf(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
-			l.item.State, l.item.Info = now.State, now.Info
-			bytes -= entity.EncodedSize(l.item)
-			fits = bytes >= 0 || len(resp.Dialogs) == 0
-		}
-		if !fits {
-			last := all[i-1]
-			resp.Cursor = cursor{from.part, last.rank, last.item.At, last.item.ConversationId}.String()
-			return
-		}
-		resp.Dialogs = append(resp.Dialogs, l.item)
 	}
+}
+
+// fill returns as many dialogs with their state as fit in bytes, but at least one.
+func fill(v *entity.View, all []listEntry, states pageStates, bytes int) (page []*pb.DialogItem) {
+	for _, l := range all {
+		now := states.get(v, &pb.StateRequest{ConversationId: l.item.ConversationId})
+		l.item.State, l.item.Info = now.State, now.Info
+		if bytes -= entity.EncodedSize(l.item); bytes < 0 && len(page) > 0 {
+			break
+		}
+		page = append(page, l.item)
+	}
+	return page
 }
 
 // loadPartition returns the dialogs with a conversation ID greater than after, in list order. It loads as
@@ -78,6 +87,8 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, from cu
 func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, totals *pb.UnreadTotals) (all []listEntry, end uint64) {
 	left := min(entity.QueryAsks.Of(v)-page, entity.StepReads.Of(v)-spareReads)
 	last := after
+	var rows []*pb.Dialog
+	var reqs []*pb.DialogSummaryRequest
 	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
 		if left == 0 {
 			end = last
@@ -85,26 +96,28 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		}
 		left--
 		last = key.Conversation
-		asks, shown := !d.Left && d.Side == pb.Side_ASKED, matchesFilter(req, d)
-		if !shown && (!asks || totals == nil) {
-			continue
+		if matchesFilter(req, d) || totals != nil && isRequest(d) {
+			rows, reqs = append(rows, d), append(reqs, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
 		}
-		l := listEntry{itemOf(last, d), math.MaxUint32}
-		if place := d.GetSettings().GetPinned(); req.PinnedFirst && place != 0 {
-			l.rank = place
-		}
-		seen, err := entity.Ask[*pb.DialogSummaryResponse](v, &pb.DialogSummaryRequest{ConversationId: last, Count: totals != nil})
-		if err != nil { // The user is not a member, and the dialog has not been updated yet.
+	}
+	all = make([]listEntry, 0, len(rows))
+	for i, summary := range entity.AskAll[*pb.DialogSummaryResponse](v, reqs) {
+		d, seen := rows[i], summary.Reply
+		if summary.Err != nil { // The user is not a member, and the dialog has not been updated yet.
 			seen = &pb.DialogSummaryResponse{}
 		}
-		if asks && seen.At == 0 && !isCorruption(err) { // Hide a request until it contains a message.
+		if isRequest(d) && seen.At == 0 && !isCorruption(summary.Err) { // Hide a request until it contains a message.
 			continue
 		}
-		if asks && totals != nil {
+		if isRequest(d) && totals != nil {
 			totals.Requests++
 		}
-		if !shown {
+		if !matchesFilter(req, d) {
 			continue
+		}
+		l := listEntry{itemOf(reqs[i].ConversationId, d), math.MaxUint32}
+		if place := d.GetSettings().GetPinned(); req.PinnedFirst && place != 0 {
+			l.rank = place
 		}
 		l.item.At = sortTime(v, d, seen.At)
 		if totals != nil {
@@ -115,6 +128,8 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 	slices.SortFunc(all, order)
 	return all, end
 }
+
+func isRequest(d *pb.Dialog) bool { return !d.Left && d.Side == pb.Side_ASKED }
 
 // sortTime returns a dialog's sort key. last is the time of its last message.
 func sortTime(v *entity.View, d *pb.Dialog, last int64) int64 {
@@ -154,18 +169,6 @@ func count(t *pb.UnreadTotals, seen *pb.DialogSummaryResponse, s *pb.DialogSetti
 	}
 	t.Mentions += uint64(seen.Mentions)
 }
-
-// stateOf returns the state of a conversation for the caller. The state is empty if the caller
-// is not a member.
-func stateOf(v *entity.View, req *pb.StateRequest) *pb.StateResponse {
-	resp, err := entity.Ask[*pb.StateResponse](v, req)
-	if err != nil {
-		return &pb.StateResponse{Reset_: req.Since != 0 && isCorruption(err)} // Force a reload, since the device may have missed changes.
-	}
-	return resp
-}
-
-func isCorruption(err error) bool { return err != nil && entity.Public(err).Code == entity.Damaged }
 
 // A cursor identifies a partition and the last dialog returned from it. If id is 0, the next page starts
 // at the beginning of the partition.

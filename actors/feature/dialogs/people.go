@@ -34,13 +34,16 @@ func budgetFor(people bool) pageBudget {
 }
 
 // peopleIn returns the caller's card, followed by the cards of the users that dialogs refer to.
-func peopleIn(v *entity.View, dialogs []*pb.DialogItem) (people []*pb.PersonItem) {
+func peopleIn(v *entity.View, dialogs []*pb.DialogItem, states pageStates) (people []*pb.PersonItem) {
 	who := []user.CardQuery{{UserID: v.Caller().User}}
 	known := map[string]bool{"": true, v.Caller().User: true} // An unsigned message has an empty author.
 	for _, d := range dialogs {
 		one := user.CardQuery{UserID: cmp.Or(d.Peer, d.GetInfo().GetPageOf())}
 		if one.UserID == "" {
 			one = user.CardQuery{UserID: d.GetState().GetLast().GetBy(), Via: d.ConversationId}
+			if state, ok := states[d.ConversationId]; ok {
+				one.Via, one.Acquainted = 0, state.AuthorAcquainted
+			}
 		}
 		if !known[one.UserID] {
 			known[one.UserID] = true

@@ -1,6 +1,9 @@
 package dialogs
 
 import (
+	"cmp"
+	"math"
+
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -15,8 +18,10 @@ const (
 	defaultEvents = 20
 )
 
-// sync returns each change exactly once. The first page records the current revision in the token, every
-// page returns changes only up to that revision, and the next sync resumes after it.
+// sync returns each change exactly once. The first page records each store's revision in the token, every
+// page returns changes only up to those revisions, and the next sync resumes after them.
+//
+// It takes at most four round trips: changes, states, the states' tribes, and cards.
 func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -25,25 +30,27 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.SyncResponse{}
 	t, err := openToken(v, req.Token)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Revision(): // The token was issued for a different store.
-		resp.Reset_ = req.Token != ""
-		t = syncToken{incarnation: v.Incarnation()}
-	}
-	if t.until == 0 {
-		t.until = v.Revision()
 	}
 	events := min(int(req.Events), conversation.HistoryPage.Of(v))
 	if req.Events == 0 {
 		events = min(defaultEvents, conversation.HistoryPage.Of(v))
 	}
 	s := syncPage{View: v, syncToken: t, events: uint32(events), pageBudget: budgetFor(req.People)}
+	now, summaries := entity.AskChanged[*pb.DialogSummaryResponse](v, entity.ChangeQuery{Refs: s.known, Since: t.since.Of, Request: s.summaryRequest})
+	if !now.Covers(t.since) || !now.Covers(t.until) { // A store was replaced with an older copy.
+		s.syncToken = syncToken{}
+	}
+	resp := &pb.SyncResponse{Reset_: req.Token != "" && s.since.IsZero() && s.until.IsZero()}
+	if s.until.IsZero() {
+		s.until = now
+	}
+	s.summaries, s.ownSince, s.ownUntil = summaries, s.since.Of(v.Self()), s.until.Of(v.Self())
+	s.states = prefetchStates(v, s.stateRequests, limit, req.People)
 	if s.page(resp, limit); !resp.More {
-		s.syncToken = syncToken{incarnation: t.incarnation, since: t.until}
+		s.syncToken = syncToken{since: s.until}
 	}
 	resp.Token = s.seal(v)
 	if req.People {
@@ -51,7 +58,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		for _, d := range resp.Dialogs {
 			dialogs = append(dialogs, d.Dialog)
 		}
-		resp.People = peopleIn(v, dialogs)
+		resp.People = peopleIn(v, dialogs, s.states)
 	}
 	return resp, nil
 }
@@ -62,65 +69,118 @@ type syncPage struct {
 	syncToken
 	pageBudget
 	events uint32
+
+	ownSince, ownUntil uint64 // the token's revisions for the user's own rows
+	summaries          func(entity.Ref) entity.Answer[*pb.DialogSummaryResponse]
+	states             pageStates
+	truncated          bool // dialogs stopped at its limit
+}
+
+// dialogs yields the dialogs that the page may examine, by conversation ID.
+func (s *syncPage) dialogs(yield func(uint64, *pb.Dialog) bool) {
+	const summaryAsks = 1 // The query that checks whether a dialog has changed.
+	left := min(maxScanned, entity.QueryAsks.Of(s)/(summaryAsks+s.pageBudget.asks)-1)
+	s.truncated = false
+	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
+		if s.truncated = left == 0; s.truncated || !yield(key.Conversation, d) {
+			return
+		}
+		left--
+	}
+}
+
+// known yields the conversations that the device may already have.
+func (s *syncPage) known(yield func(entity.Ref) bool) {
+	if s.since.IsZero() {
+		return
+	}
+	for id, d := range s.dialogs {
+		if !d.Left && !yield(entity.Conversation(s.Self().Tenant, id)) {
+			return
+		}
+	}
+}
+
+// summaryRequest asks whether a conversation has changed. On the first page, s.until may not be known yet,
+// because it arrives with the answers.
+func (s *syncPage) summaryRequest(ref entity.Ref) entity.Message {
+	return &pb.DialogSummaryRequest{ConversationId: ref.ID, Since: s.since.Of(ref), Until: cmp.Or(s.until.Of(ref), math.MaxUint64)}
+}
+
+// stateRequests yields the requests that page would make if it had no size limit.
+func (s *syncPage) stateRequests(yield func(*pb.StateRequest) bool) {
+	for id, d := range s.dialogs {
+		if req := s.stateRequest(id, d); req != nil && !yield(req) {
+			return
+		}
+	}
 }
 
 func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
-	const summaryAsks = 1 // The query that checks whether a dialog has changed.
-	looked, bytes := min(maxScanned, entity.QueryAsks.Of(s)/(summaryAsks+s.pageBudget.asks)-1), 0
-	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
-		if looked == 0 || len(resp.Dialogs) == limit {
+	bytes := 0
+	for id, d := range s.dialogs {
+		if len(resp.Dialogs) == limit {
 			resp.More = true
 			return
 		}
-		looked--
-		if synced := s.dialog(key.Conversation, d); synced != nil {
+		if synced := s.dialog(id, d); synced != nil {
 			if bytes += entity.EncodedSize(synced); bytes > s.pageBudget.bytes && len(resp.Dialogs) > 0 {
 				resp.More = true
 				return
 			}
 			resp.Dialogs = append(resp.Dialogs, synced)
 		}
-		s.after = key.Conversation
+		s.after = id
 	}
+	resp.More = s.truncated
 }
 
-// dialog returns a dialog's changes, or nil if there are none. Changes after revision s.until are left for
-// the next sync.
+// dialog returns a dialog's changes, or nil if there are none. Changes after s.until are left for the next
+// sync.
 func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
-	if d.Left {
-		if s.since == 0 || !s.within(d.Revision) {
-			return nil
-		}
+	if d.Left && !s.since.IsZero() && s.within(d.Revision) {
 		return &pb.SyncedDialog{Dialog: &pb.DialogItem{ConversationId: id, Peer: d.Peer}, Left: true}
 	}
-	entry := &pb.DialogEntry{}
-	if d.Revision > s.since { // An entry is never newer than its dialog row.
-		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
-	}
-	anew := s.within(entry.GetRevision())
-	if entry.GetRevision() > s.until || s.since != 0 && !anew && !s.within(d.Revision) && !s.changed(id) {
+	req := s.stateRequest(id, d)
+	if req == nil {
 		return nil
 	}
-	ask := &pb.StateRequest{ConversationId: id, Since: s.since, Until: s.until, Limit: s.events}
-	if anew {
-		ask.Since = 0
-	}
-	got := stateOf(s.View, ask)
+	got := s.states.get(s.View, req)
 	synced := &pb.SyncedDialog{
-		Dialog: itemOf(id, d), Reset_: anew && s.since != 0 || got.Reset_,
+		Dialog: itemOf(id, d), Reset_: req.Since == 0 && !s.since.IsZero() || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
 	}
 	synced.Dialog.State, synced.Dialog.Info, synced.Dialog.At = got.State, got.Info, sortTime(s.View, d, got.At)
 	return synced
 }
 
-// within reports whether this sync covers revision.
-func (s *syncPage) within(revision uint64) bool { return revision > s.since && revision <= s.until }
-
-func (s *syncPage) changed(id uint64) bool {
-	if s.UnchangedSince(entity.Conversation(s.Self().Tenant, id), s.since) {
-		return false
+// stateRequest returns the request for a dialog's changes, or nil if there are none or the user has left.
+// Its Since is 0 if the dialog is new to the device.
+func (s *syncPage) stateRequest(id uint64, d *pb.Dialog) *pb.StateRequest {
+	if d.Left {
+		return nil
 	}
-	seen, err := entity.Ask[*pb.DialogSummaryResponse](s.View, &pb.DialogSummaryRequest{ConversationId: id, Since: s.since, Until: s.until})
-	return seen.GetChanged() || isCorruption(err)
+	var entry *pb.DialogEntry
+	if d.Revision > s.ownSince { // An entry is never newer than its dialog row.
+		entry, _ = entries.Get(s, pb.DialogEntryKey{Conversation: id})
+	}
+	ref, anew := entity.Conversation(s.Self().Tenant, id), s.since.IsZero() || s.within(entry.GetRevision())
+	if entry.GetRevision() > s.ownUntil || !anew && !s.within(d.Revision) && !s.changed(ref) {
+		return nil
+	}
+	req := &pb.StateRequest{ConversationId: id, Until: s.until.Of(ref), Limit: s.events}
+	if !anew {
+		req.Since = s.since.Of(ref)
+	}
+	return req
+}
+
+// within reports whether this sync covers the revision of one of the user's own rows.
+func (s *syncPage) within(revision uint64) bool {
+	return revision > s.ownSince && revision <= s.ownUntil
+}
+
+func (s *syncPage) changed(ref entity.Ref) bool {
+	summary := s.summaries(ref)
+	return summary.Reply.GetChanged() || isCorruption(summary.Err)
 }

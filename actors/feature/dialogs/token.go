@@ -5,62 +5,76 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/binary"
+	"slices"
 	"strconv"
 
 	"kith/actors/entity"
 )
 
-// syncToken records that a device has all changes up to revision since. During pagination, until is the
-// last revision that the sync covers, and after is the last dialog read.
+// syncToken records that a device has all changes up to the revisions since. During pagination, until holds
+// the last revisions that the sync covers, and after is the last dialog read.
 //
-// Tokens are encrypted with a fresh salt each time. Revisions count the commits of the whole server, so on
-// a quiet server they would reveal whether a recipient has blocked the caller.
+// Tokens are encrypted with a fresh salt each time. Revisions count the commits of a whole store, so on a
+// quiet server they would reveal whether a recipient has blocked the caller.
 type syncToken struct {
-	incarnation         uint64 // identifies the store that the revisions refer to
-	since, until, after uint64
+	since, until entity.Revisions
+	after        uint64
 }
 
 const (
-	// A sealed token is a nonce followed by four encrypted numbers. The nonce is half salt and half keyed
-	// hash, so it also authenticates the token.
-	numbersBytes = 4 * 8
-	checkBytes   = 16
+	// A sealed token is a nonce followed by the encrypted after, since and until. The nonce is half salt and
+	// half keyed hash, so it also authenticates the token.
+	nonceBytes = 16
+	afterBytes = 8
+
+	minTokenBytes = nonceBytes + afterBytes
+	maxTokenBytes = minTokenBytes + 2*entity.MaxRevisionsBytes
 )
 
 // seal encrypts the token. It returns "" if there is no data yet.
 func (t syncToken) seal(v *entity.View) string {
-	if t.since == 0 && t.until == 0 {
+	if t.since.IsZero() && t.until.IsZero() {
 		return ""
 	}
-	var numbers []byte
-	for _, n := range []uint64{t.incarnation, t.since, t.until, t.after} {
-		numbers = binary.BigEndian.AppendUint64(numbers, n)
-	}
-	salt := v.KeyedHash("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(numbers))[:checkBytes/2]
-	check := checkOf(v, salt, numbers)
-	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))
-	return base64.RawURLEncoding.EncodeToString(append(check, numbers...))
+	body := t.until.AppendTo(t.since.AppendTo(binary.BigEndian.AppendUint64(nil, t.after)))
+	salt := v.KeyedHash("sync salt", v.Caller().User, strconv.FormatInt(v.Now().UnixNano(), 10), string(body))[:nonceBytes/2]
+	nonce := nonceOf(v, salt, body)
+	xorKeyStream(v, nonce, body)
+	return base64.RawURLEncoding.EncodeToString(append(nonce, body...))
 }
 
-func checkOf(v *entity.View, salt, numbers []byte) []byte {
-	return append(salt[:len(salt):len(salt)], v.KeyedHash("sync check", v.Caller().User, string(salt), string(numbers))[:checkBytes/2]...)
-}
-
-// openToken decrypts a token. It returns the zero token, which forces a full sync, if s was tampered with
-// or issued for another store or user.
+// openToken decrypts a token. It returns the zero token, which forces a full sync, if s was tampered with,
+// or was issued to another user, by another server or before a restore.
 func openToken(v *entity.View, s string) (syncToken, error) {
-	if _, unsealed := entity.SplitCursor(s, 4); s == "" || unsealed { // Devices may still have a token in the old, unencrypted format.
+	if s == "" {
 		return syncToken{}, nil
 	}
 	b, err := base64.RawURLEncoding.DecodeString(s)
-	if err != nil || len(b) != checkBytes+numbersBytes {
+	if err != nil || len(b) < minTokenBytes || len(b) > maxTokenBytes {
 		return syncToken{}, errInvalidSyncToken
 	}
-	check, numbers := b[:checkBytes], b[checkBytes:]
-	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))
-	if !hmac.Equal(check, checkOf(v, check[:checkBytes/2], numbers)) {
+	nonce, body := b[:nonceBytes], b[nonceBytes:]
+	xorKeyStream(v, nonce, body)
+	if !hmac.Equal(nonce, nonceOf(v, nonce[:nonceBytes/2], body)) {
 		return syncToken{}, nil
 	}
-	n := func(i int) uint64 { return binary.BigEndian.Uint64(numbers[8*i:]) }
-	return syncToken{n(0), n(1), n(2), n(3)}, nil
+	since, rest, hasSince := entity.CutRevisions(body[afterBytes:])
+	until, _, hasUntil := entity.CutRevisions(rest)
+	if !hasSince || !hasUntil {
+		return syncToken{}, errInvalidSyncToken
+	}
+	return syncToken{since, until, binary.BigEndian.Uint64(body)}, nil
+}
+
+// nonceOf binds a token's plaintext to the caller and to the incarnation that its revisions refer to.
+func nonceOf(v *entity.View, salt, body []byte) []byte {
+	check := v.KeyedHash("sync check", v.Caller().User, strconv.FormatUint(v.Incarnation(), 10), string(salt), string(body))
+	return slices.Concat(salt, check[:nonceBytes/2])
+}
+
+// xorKeyStream encrypts or decrypts body in place, using the keyed hash in counter mode.
+func xorKeyStream(v *entity.View, nonce, body []byte) {
+	for block := 0; len(body) > 0; block++ {
+		body = body[subtle.XORBytes(body, body, v.KeyedHash("sync pad", string(nonce), strconv.Itoa(block))):]
+	}
 }

@@ -47,6 +47,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Query(addedBy),
 
 	entity.Query(members),
+	entity.Query(memberIDs),
 	entity.Command(setRole),
 	entity.Command(remove),
 	entity.Query(listBans),

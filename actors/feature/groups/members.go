@@ -33,6 +33,30 @@ func members(v *entity.View, req *pb.GroupMembersRequest) (*pb.GroupMembersRespo
 	return resp, nil
 }
 
+func memberIDs(v *entity.View, req *pb.MemberIdsRequest) (*pb.MemberIdsResponse, error) {
+	_, me, err := require(v)
+	if err != nil {
+		return nil, err
+	}
+	last, limit, err := entity.ParsePage(v, req.Cursor, 0)
+	if err != nil {
+		return nil, err
+	}
+	if req.Limit != 0 {
+		limit = int(req.Limit)
+	}
+	resp := &pb.MemberIdsResponse{}
+	for user := range listed(v, me, false, last) {
+		if len(resp.UserIds) == limit {
+			resp.Cursor = entity.Cursor(last)
+			break
+		}
+		m, _ := conversation.Members.Get(v, pb.MemberKey{User: user})
+		last, resp.UserIds = user, append(resp.UserIds, m.GetUserId())
+	}
+	return resp, nil
+}
+
 // listed yields the user numbers of the members that the caller may list, starting after the given number.
 // Channel admins can list only the first subscribers_shown subscribers, to prevent scraping.
 func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[uint64] {

@@ -194,6 +194,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	resp := &pb.PushPeekResponse{
 		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
 	}
+	v.PrefetchVisible(scope, v.EventsAt(req.Shown...), len(req.Shown))
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
@@ -219,6 +220,7 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 		return nil, err
 	}
 	resp, scope := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, ParentId: conversation.Of(v).ParentId}, v.ReadScope(v.Caller())
+	v.PrefetchVisible(scope, v.EventsAt(req.Shown...), len(req.Shown))
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
@@ -273,6 +275,9 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		}
 	})
 	if left := maxScanned; !large || notifiesAll(v) {
+		v.PrefetchVisible(scope, func(yield func(*entity.Event) bool) {
+			v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool { return e.Seq > after && yield(e) })
+		}, maxScanned)
 		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			if left--; e.Seq > after && !slices.Contains(mentioning, e.Seq) {
 				add(e.Seq, false)

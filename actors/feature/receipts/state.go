@@ -92,7 +92,15 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 		now.Read, now.Delivered = read.Seq, delivered(v, m, read)
 		showPeer(v, m, now)
 	}
-	resp := &pb.StateResponse{State: now, Info: info(v, m)}
+	resp := &pb.StateResponse{State: now}
+	if author := now.Last.GetBy(); req.CheckAuthor && author != "" && conversation.Of(v).Type != pb.Conversation_DIRECT {
+		entity.Together(v, // Both may ask the group's tribe.
+			func() { resp.Info = info(v, m) },
+			func() { resp.AuthorAcquainted = conversation.AcquaintedIn(v, v.Self().ID, author) },
+		)
+	} else {
+		resp.Info = info(v, m)
+	}
 	if req.Until != 0 {
 		resp.At = lastAt(v, m)
 		missed(v, m, req, resp)

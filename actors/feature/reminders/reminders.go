@@ -89,12 +89,15 @@ func list(v *entity.View, _ *pb.ListRemindersRequest) (*pb.ListRemindersResponse
 	}
 	resp := &pb.ListRemindersResponse{}
 	for key, row := range user.Reminders.Scan(v, nil) {
-		item := &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0}
-		said, _ := entity.Ask[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: key.Conversation, Seq: key.Message}) // On error, omit the quote.
-		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(said.GetQuote().GetParentId(), key.Conversation)}); !d.GetSettings().GetHidden() {
-			item.Quote = said.GetQuote()
+		resp.Reminders = append(resp.Reminders, &pb.ReminderItem{ConversationId: key.Conversation, Seq: key.Message, At: row.At, Due: row.FiredAt != 0})
+	}
+	quotes := entity.Each(v, resp.Reminders, func(item *pb.ReminderItem) *pb.Quote { // A message that is deleted or hidden has no quote.
+		return entity.AskOptional[*pb.ReminderQuoteResponse](v, &pb.ReminderQuoteRequest{ConversationId: item.ConversationId, Seq: item.Seq}).GetQuote()
+	})
+	for i, item := range resp.Reminders {
+		if d, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: cmp.Or(quotes[i].GetParentId(), item.ConversationId)}); !d.GetSettings().GetHidden() {
+			item.Quote = quotes[i]
 		}
-		resp.Reminders = append(resp.Reminders, item)
 	}
 	slices.SortStableFunc(resp.Reminders, func(a, b *pb.ReminderItem) int { return cmp.Compare(a.At, b.At) })
 	return resp, nil

@@ -39,10 +39,10 @@ type threadBudget struct {
 // newThreadBudget divides the threads equally among conversations, and redistributes unused shares.
 func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 	f := threadBudget{threads: map[uint64]uint32{}, share: latestThreads}
+	var reqs []*pb.SearchThreadsRequest
 	count := func(id uint64) {
 		if slices.Contains(ids, id) {
-			said, _ := entity.Ask[*pb.SearchThreadsResponse](v, &pb.SearchThreadsRequest{ConversationId: id}) // The Part query handles any error.
-			f.threads[id] = said.GetThreads()
+			reqs = append(reqs, &pb.SearchThreadsRequest{ConversationId: id})
 		}
 	}
 	v.Unlimited(func() {
@@ -51,6 +51,9 @@ func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
 		}
 		for key := range user.Followed.Scan(v, nil) {
 			count(key.Conversation)
+		}
+		for i, answer := range entity.AskAll[*pb.SearchThreadsResponse](v, reqs) {
+			f.threads[reqs[i].ConversationId] = answer.Reply.GetThreads() // The Part query handles any error.
 		}
 	})
 	counts := slices.DeleteFunc(slices.Sorted(maps.Values(f.threads)), func(n uint32) bool { return n == 0 })
@@ -93,10 +96,8 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 		return
 	}
 	posts, end, spent := resp.Found, endOf(v, req), &pb.SearchCost{}
-	first, left := end, math.MaxInt
-	if req.Threads != 0 {
-		first, left = math.MaxUint64, int(req.Threads)
-	}
+	first, left := threadRange(req, end)
+	prefetched := prefetchThreads(v, scope, req)
 	defer func() {
 		resp.Cost.Misses, resp.Cost.Bytes = resp.Cost.Misses+spent.Misses, resp.Cost.Bytes+spent.Bytes
 	}()
@@ -133,8 +134,11 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 			return
 		}
 		spent.Comments += threadComments
-		if _, sent, err := conversation.MessageWithin(v, key.Seq, scope); err == nil && !sent.Revoked {
-			said := inThread(v, req, key.Seq, at, wanted, most.Comments-min(spent.Comments, most.Comments))
+		if isReadable(v, scope, key.Seq) {
+			said, ok := prefetched[key.Seq]
+			if !ok {
+				said = inThread(v, threadRequest(v, req, key.Seq, wanted, most.Comments-min(spent.Comments, most.Comments)), post)
+			}
 			resp.Found, resp.Unindexed = append(resp.Found, said.GetFound()...), resp.Unindexed+said.GetUnindexed()
 			read := said.GetCost()
 			spent.Comments, spent.Misses, spent.Bytes = spent.Comments+read.GetComments(), spent.Misses+read.GetMisses(), spent.Bytes+read.GetBytes()
@@ -146,9 +150,21 @@ func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartReque
 	}
 }
 
-// inThread searches a post's thread, and rewrites the results' positions relative to the tribe or page. A
-// damaged thread is reported as unindexed.
-func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, limit int, rows uint32) *pb.SearchPartResponse {
+// threadRange returns the seq below which threads are counted, and how many may be searched.
+func threadRange(req *pb.SearchPartRequest, end uint64) (first uint64, count int) {
+	if req.Threads != 0 {
+		return math.MaxUint64, int(req.Threads)
+	}
+	return end, math.MaxInt
+}
+
+func isReadable(v *entity.View, scope entity.ReadScope, post uint64) bool {
+	_, sent, err := conversation.MessageWithin(v, post, scope)
+	return err == nil && !sent.Revoked
+}
+
+// threadRequest returns the request that searches a post's thread.
+func threadRequest(v *entity.View, req *pb.SearchPartRequest, post uint64, limit int, rows uint32) *pb.SearchPartRequest {
 	ask := &pb.SearchPartRequest{
 		ConversationId: v.ThreadNumber(v.Self().ID, post), Filter: req.Filter, Fuzzy: req.Fuzzy, Limit: uint32(limit), FromAbove: true,
 		Max: &pb.SearchCost{Rows: max(minRows, rows), Misses: req.Max.Misses, Fresh: req.Max.Fresh, Bytes: req.Max.Bytes},
@@ -156,6 +172,12 @@ func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, 
 	if post+1 == req.BeforeSeq {
 		ask.BeforeSeq = req.BeforeComment
 	}
+	return ask
+}
+
+// inThread searches a post's thread, and rewrites the results' positions relative to the tribe or page. A
+// damaged thread is reported as unindexed.
+func inThread(v *entity.View, ask *pb.SearchPartRequest, post *entity.Event) *pb.SearchPartResponse {
 	said, err := entity.Ask[*pb.SearchPartResponse](v, ask)
 	if err != nil {
 		return &pb.SearchPartResponse{Unindexed: 1}
@@ -163,7 +185,7 @@ func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, 
 	said = said.CloneVT()
 	for _, m := range append(said.GetFound(), said.GetStopped()) {
 		if m != nil {
-			m.ConversationId, m.Seq, m.PostAt, m.ThreadId, m.Comment = v.Self().ID, post, at, m.ConversationId, m.Seq
+			m.ConversationId, m.Seq, m.PostAt, m.ThreadId, m.Comment = v.Self().ID, post.Seq, v.EventTime(post).UnixMilli(), m.ConversationId, m.Seq
 		}
 	}
 	return said

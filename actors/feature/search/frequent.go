@@ -43,11 +43,14 @@ func frequent(v *entity.View, _ *pb.FrequentRequest) (*pb.FrequentResponse, erro
 	}
 	ratings := map[uint64]float64{}
 	ids, _ := searched(v, 0)
-	for _, id := range ids {
+	reqs := make([]*pb.RateDialogRequest, len(ids))
+	for i, id := range ids {
 		reset, _ := forgotten.Get(v, pb.FrequentForgottenKey{Conversation: id})
 		since := max(v.Now().Add(-ratingHorizon).UnixMilli(), setting.GetSince(), reset.GetSince())
-		said, _ := entity.Ask[*pb.RateDialogResponse](v, &pb.RateDialogRequest{ConversationId: id, CountsFrom: since}) // The user may have left.
-		ratings[id] = said.GetRating()
+		reqs[i] = &pb.RateDialogRequest{ConversationId: id, CountsFrom: since}
+	}
+	for i, answer := range entity.AskAll[*pb.RateDialogResponse](v, reqs) {
+		ratings[ids[i]] = answer.Reply.GetRating() // The rating is 0 if the user has left.
 	}
 	slices.SortStableFunc(ids, func(a, b uint64) int { return cmp.Compare(ratings[b], ratings[a]) })
 	for _, id := range ids {

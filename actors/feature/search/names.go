@@ -61,13 +61,13 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(norm.NFKC.String(req.Words)), "@")
 	var first []nameCandidate
 	if req.Cursor == "" { // Only first pages count toward the username lookup limit.
-		found, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most queries are not a username, so ignore errors.
+		found := entity.AskOptional[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most queries are not a username.
 		if id := found.GetUserId(); id != "" {
 			owner, first = v.Person(id).Number, []nameCandidate{{userID: id}}
 		}
 	}
 	all = append(first, slices.DeleteFunc(all, func(k nameCandidate) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
-	if describe(v, all); len(first) > 0 && all[0].person != nil {
+	if all = describe(v, all); len(first) > 0 && all[0].person != nil {
 		all[0].person.Username = cmp.Or(all[0].person.Username, username) // The card may omit the username.
 	}
 	resp := named(all, exactly, next, owner)
@@ -136,15 +136,16 @@ func isSaved(v *entity.View, userID string) bool {
 	return user.Contacts.Has(v, pb.SavedContactKey{User: other.Number}) || user.IsFriend(v, other)
 }
 
-// describe loads the card or title of each candidate.
-func describe(v *entity.View, all []nameCandidate) {
-	for i := range all {
-		if k := &all[i]; k.userID != "" {
+// describe returns the candidates with their cards or titles.
+func describe(v *entity.View, all []nameCandidate) []nameCandidate {
+	return entity.Each(v, all, func(k nameCandidate) nameCandidate {
+		if k.userID != "" {
 			k.person = user.Cards(v, []user.CardQuery{{UserID: k.userID}})[0].Reply
 		} else {
-			k.group, _ = entity.Ask[*pb.FoundConversation](v, &pb.SearchTitleRequest{ConversationId: k.number}) // The user may have left.
+			k.group = entity.AskOptional[*pb.FoundConversation](v, &pb.SearchTitleRequest{ConversationId: k.number}) // The user may have left.
 		}
-	}
+		return k
+	})
 }
 
 // named returns a page of the candidates that match words. The cursor includes owner, the exact username
@@ -184,7 +185,7 @@ func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, err
 	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members}, nil
 }
 
-// members filters the result of Groups.Members, so it applies the same visibility rules.
+// members searches only the users that Groups.Members would list for the caller.
 func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -193,24 +194,31 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.SearchMembersResponse{Cursor: req.Cursor}
-	for left := namesPerPage(v); left > 0 && len(resp.People) < maxNamed/2; {
-		list, err := entity.Ask[*pb.GroupMembersResponse](v, &pb.GroupMembersRequest{ConversationId: req.ConversationId, Cursor: resp.Cursor, Limit: maxNamed / 2})
-		if err != nil {
-			return nil, err
+	list, err := entity.Ask[*pb.MemberIdsResponse](v, &pb.MemberIdsRequest{ConversationId: req.ConversationId, Cursor: req.Cursor, Limit: uint32(namesPerPage(v))})
+	if err != nil {
+		return nil, err
+	}
+	cards := func(ids []string) []entity.Answer[*pb.PersonItem] {
+		who := make([]user.CardQuery, len(ids))
+		for i, id := range ids {
+			who[i] = user.CardQuery{UserID: id, Via: req.ConversationId}
 		}
-		var who []user.CardQuery
-		for _, m := range list.Members {
-			who = append(who, user.CardQuery{UserID: m.UserId, Via: req.ConversationId})
+		return user.Cards(v, who)
+	}
+	chunks := slices.Chunk(list.UserIds, maxNamed/2)
+	entity.Prefetch(v, chunks, len(list.UserIds), func(ids []string) { cards(ids) })
+	resp, last := &pb.SearchMembersResponse{Cursor: list.Cursor}, ""
+	for ids := range chunks {
+		if len(resp.People) >= maxNamed/2 {
+			resp.Cursor = entity.Cursor(v.Person(last).Number)
+			break
 		}
-		for _, card := range user.Cards(v, who) {
+		for _, card := range cards(ids) {
 			if nameMatches(card.Reply, words) {
 				resp.People = append(resp.People, card.Reply)
 			}
 		}
-		if left, resp.Cursor = left-max(1, len(who)), list.Cursor; resp.Cursor == "" {
-			break
-		}
+		last = ids[len(ids)-1]
 	}
 	return resp, nil
 }

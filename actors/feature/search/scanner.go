@@ -33,8 +33,9 @@ type scanner struct {
 	phrases  *text.Query
 	author   uint32 // zero matches any author
 	kind     pb.SearchFilter_Kind
-	since    int64 // Unix milliseconds; older messages need not be yielded
-	filtered bool  // whether messages within the intervals can be hidden individually
+	since    int64                  // Unix milliseconds; older messages need not be yielded
+	filtered bool                   // whether messages within the intervals can be hidden individually
+	access   *pb.PostAccessResponse // the caller's access to a thread's post; if nil, the thread asks for it
 	yield    func(seq uint64) bool
 
 	budget    *pb.SearchCost
@@ -88,7 +89,7 @@ func (w *scanner) hasLeft() bool { return w.in.Through != 0 }
 
 func (w *scanner) hides(seq uint64, author uint32) bool {
 	if w.filtered && w.filter == nil {
-		w.filter = conversation.NewPostFilter(w.v)
+		w.filter = conversation.NewPostFilter(w.v, w.access)
 	}
 	return w.filtered && w.filter.Hides(seq, author)
 }

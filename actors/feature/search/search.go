@@ -78,18 +78,32 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 			ids[0], ids[i] = ids[i], ids[0]
 		}
 		forums := newThreadBudget(v, ids)
+		prefetched := p.prefetchParts(v, ids, forums)
 		for _, id := range ids {
-			ask := p.partIn(id, len(ids))
-			forums.allot(ask)
-			// Skip conversations that the user has left, and report damaged ones as unindexed.
-			if said, err := entity.Ask[*pb.SearchPartResponse](v, ask); err == nil {
-				p.add(said)
-			} else if code := entity.Public(err).Code; code == entity.Damaged || code == entity.Internal {
-				p.unindexed++
+			part, ok := prefetched[id]
+			if !ok {
+				ask := p.partIn(id, len(ids))
+				forums.allot(ask)
+				part = askPart(v, ask)
 			}
+			p.add(part)
 		}
 		return next, nil
 	})
+}
+
+// askPart searches one conversation. It finds nothing if the user has left, and reports a damaged
+// conversation as unindexed.
+func askPart(v *entity.View, req *pb.SearchPartRequest) *pb.SearchPartResponse {
+	part, err := entity.Ask[*pb.SearchPartResponse](v, req)
+	if err == nil {
+		return part
+	}
+	part = &pb.SearchPartResponse{Cost: &pb.SearchCost{}}
+	if code := entity.Public(err).Code; code == entity.Damaged || code == entity.Internal {
+		part.Unindexed = 1
+	}
+	return part
 }
 
 // searched returns the IDs of the searchable dialogs after the given ID. It returns as many as one request
@@ -124,18 +138,19 @@ func findPage(sought *pb.SearchFilter, text string, limit uint32, fill func(*pag
 	if err != nil {
 		return nil, err
 	}
-	for {
+	search := func(from cursor) (*pb.SearchMessagesResponse, error) {
 		p := &page{sought: sought, from: from, limit: int(min(cmp.Or(limit, defaultFound), maxFound))}
 		next, err := fill(p)
 		if err != nil {
 			return nil, err
 		}
-		resp := p.close(next)
-		if from.stage != stageInitial || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.IsFuzzy() {
-			return resp, nil
-		}
-		from = cursor{stage: stageFuzzy}
+		return p.close(next), nil
 	}
+	resp, err := search(from)
+	if err != nil || from.stage != stageInitial || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.IsFuzzy() {
+		return resp, err
+	}
+	return search(cursor{stage: stageFuzzy})
 }
 
 // page merges the newest results from several conversations.

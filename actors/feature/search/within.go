@@ -28,7 +28,9 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Filter
 	r := &lazyScope{v: v, intervals: entity.FullScope.Intervals}
-	if !req.FromAbove || !conversation.IsThread(v) {
+	if req.FromAbove && conversation.IsThread(v) {
+		r.access = req.Access
+	} else {
 		if _, err := conversation.RequireReader(v); err != nil {
 			return nil, err
 		}
@@ -39,7 +41,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		return nil, err
 	}
 	since := max(sought.Since, req.Since)
-	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Max, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
+	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Max, access: r.access, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		if w.author = m.GetNumber(); w.author == 0 {
@@ -65,6 +67,10 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 		return len(resp.Found) < int(req.Limit)
 	}
+	comments := !req.FromAbove && conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since
+	if w.filtered {
+		w.prefetch(r, req, comments)
+	}
 	if v.Head().At >= since {
 		v.Unlimited(func() { w.run(r.intervals, endOf(v, req)) })
 	}
@@ -73,7 +79,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	}
 	if resp.Cost, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
 		resp.Cost.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
-	} else if conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since {
+	} else if comments {
 		v.Unlimited(func() { addComments(v, r.scope(), req, resp) })
 	}
 	return resp, nil
@@ -83,13 +89,14 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 // most threads have no match.
 type lazyScope struct {
 	v         *entity.View
-	intervals []*pb.Interval // the seq ranges to scan
+	intervals []*pb.Interval         // the seq ranges to scan
+	access    *pb.PostAccessResponse // passed down by a thread's parent, or nil
 	known     *entity.ReadScope
 }
 
 func (r *lazyScope) scope() entity.ReadScope {
 	if r.known == nil {
-		r.known = new(r.v.ReadScope(r.v.Caller()))
+		r.known = new(conversation.ThreadScope(r.v, r.access))
 	}
 	return *r.known
 }
