@@ -4679,7 +4679,7 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x15ForgetAnswersResponse\"1\n" +
 	"\x13RetryStalledRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\x04R\bquestion\"\x16\n" +
-	"\x14RetryStalledResponse2\xae\x12\n" +
+	"\x14RetryStalledResponse2\xb1\x12\n" +
 	"\n" +
 	"Assistants\x12T\n" +
 	"\x04List\x12\x1e.kith.v1.ListAssistantsRequest\x1a\x1f.kith.v1.ListAssistantsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
@@ -4695,8 +4695,8 @@ const file_actors_feature_assistants_assistants_proto_rawDesc = "" +
 	"\x05Admit\x12\x1d.kith.v1.AdmitQuestionRequest\x1a\x1e.kith.v1.AdmitQuestionResponse\"\r\x8a\xb5\x18\t\b\x01(\x01@\x01\x88\x01\x01\x12_\n" +
 	"\rRecordOutcome\x12\x1d.kith.v1.RecordOutcomeRequest\x1a\x1e.kith.v1.RecordOutcomeResponse\"\x0f\x8a\xb5\x18\v\b\x01(\x010\x01@\x01\x88\x01\x01\x12`\n" +
 	"\x0eIsQuestionOpen\x12\x1e.kith.v1.IsQuestionOpenRequest\x1a\x1f.kith.v1.IsQuestionOpenResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12\\\n" +
-	"\vForgetTexts\x12\x1e.kith.v1.ForgetUseTextsRequest\x1a\x1f.kith.v1.ForgetUseTextsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
-	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12_\n" +
+	"\vForgetTexts\x12\x1e.kith.v1.ForgetUseTextsRequest\x1a\x1f.kith.v1.ForgetUseTextsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12f\n" +
+	"\x04Read\x12\x1c.kith.v1.ReadPassagesRequest\x1a\x1d.kith.v1.ReadPassagesResponse\"!\x8a\xb5\x18\x1a\b\x02\x12\x0fconversation_id(\x01@\x01\xb0\x01\x01\x90\x02\x01\x12_\n" +
 	"\x06Allows\x12\x1d.kith.v1.AllowsShowingRequest\x1a\x1e.kith.v1.AllowsShowingResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12d\n" +
 	"\fAuthorAllows\x12\x15.kith.v1.QuotedAuthor\x1a\x1d.kith.v1.AuthorAllowsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12n\n" +
 	"\aHistory\x12 .kith.v1.AssistantHistoryRequest\x1a!.kith.v1.AssistantHistoryResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12j\n" +

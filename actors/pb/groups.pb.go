@@ -2652,6 +2652,118 @@ func (*DissolveResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
+type MemberIdsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // As in Members: the cursor of the last user number that was read.
+	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`  // Defaults to the policy's page size.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *MemberIdsRequest) Reset() {
+	*x = MemberIdsRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberIdsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberIdsRequest) ProtoMessage() {}
+
+func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberIdsRequest.ProtoReflect.Descriptor instead.
+func (*MemberIdsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *MemberIdsRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *MemberIdsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *MemberIdsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type MemberIdsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberIdsResponse) Reset() {
+	*x = MemberIdsResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberIdsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberIdsResponse) ProtoMessage() {}
+
+func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberIdsResponse.ProtoReflect.Descriptor instead.
+func (*MemberIdsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *MemberIdsResponse) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *MemberIdsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
 type MembersToInviteRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -2662,7 +2774,7 @@ type MembersToInviteRequest struct {
 
 func (x *MembersToInviteRequest) Reset() {
 	*x = MembersToInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2786,7 @@ func (x *MembersToInviteRequest) String() string {
 func (*MembersToInviteRequest) ProtoMessage() {}
 
 func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2799,7 @@ func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteRequest.ProtoReflect.Descriptor instead.
 func (*MembersToInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MembersToInviteRequest) GetConversationId() uint64 {
@@ -2715,7 +2827,7 @@ type MembersToInviteResponse struct {
 
 func (x *MembersToInviteResponse) Reset() {
 	*x = MembersToInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2727,7 +2839,7 @@ func (x *MembersToInviteResponse) String() string {
 func (*MembersToInviteResponse) ProtoMessage() {}
 
 func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2740,7 +2852,7 @@ func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteResponse.ProtoReflect.Descriptor instead.
 func (*MembersToInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MembersToInviteResponse) GetUserIds() []string {
@@ -2773,7 +2885,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2897,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2910,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -2816,7 +2928,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2940,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2953,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 type ReviewAddedRequest struct {
@@ -2856,7 +2968,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2980,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +2993,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -2920,7 +3032,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3044,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3057,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 type UndoAddingRequest struct {
@@ -2958,7 +3070,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3082,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3095,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -3008,7 +3120,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3132,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3145,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 type RemoveMinorRequest struct {
@@ -3045,7 +3157,7 @@ type RemoveMinorRequest struct {
 
 func (x *RemoveMinorRequest) Reset() {
 	*x = RemoveMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3057,7 +3169,7 @@ func (x *RemoveMinorRequest) String() string {
 func (*RemoveMinorRequest) ProtoMessage() {}
 
 func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3070,7 +3182,7 @@ func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RemoveMinorRequest) GetUserId() string {
@@ -3088,7 +3200,7 @@ type RemoveMinorResponse struct {
 
 func (x *RemoveMinorResponse) Reset() {
 	*x = RemoveMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3212,7 @@ func (x *RemoveMinorResponse) String() string {
 func (*RemoveMinorResponse) ProtoMessage() {}
 
 func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3225,7 @@ func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 type EvictRequest struct {
@@ -3126,7 +3238,7 @@ type EvictRequest struct {
 
 func (x *EvictRequest) Reset() {
 	*x = EvictRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3250,7 @@ func (x *EvictRequest) String() string {
 func (*EvictRequest) ProtoMessage() {}
 
 func (x *EvictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3263,7 @@ func (x *EvictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictRequest.ProtoReflect.Descriptor instead.
 func (*EvictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EvictRequest) GetUser() uint64 {
@@ -3176,7 +3288,7 @@ type EvictResponse struct {
 
 func (x *EvictResponse) Reset() {
 	*x = EvictResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3300,7 @@ func (x *EvictResponse) String() string {
 func (*EvictResponse) ProtoMessage() {}
 
 func (x *EvictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3313,7 @@ func (x *EvictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictResponse.ProtoReflect.Descriptor instead.
 func (*EvictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 type DisbandRequest struct {
@@ -3212,7 +3324,7 @@ type DisbandRequest struct {
 
 func (x *DisbandRequest) Reset() {
 	*x = DisbandRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3336,7 @@ func (x *DisbandRequest) String() string {
 func (*DisbandRequest) ProtoMessage() {}
 
 func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3349,7 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 type DisbandResponse struct {
@@ -3248,7 +3360,7 @@ type DisbandResponse struct {
 
 func (x *DisbandResponse) Reset() {
 	*x = DisbandResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3372,7 @@ func (x *DisbandResponse) String() string {
 func (*DisbandResponse) ProtoMessage() {}
 
 func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3385,7 @@ func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
 func (*DisbandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 type DissolvePageRequest struct {
@@ -3285,7 +3397,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3297,7 +3409,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3310,7 +3422,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3328,7 +3440,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3340,7 +3452,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3353,7 +3465,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 // GroupCreated is the first event of a group.
@@ -3366,7 +3478,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3490,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3503,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3413,7 +3525,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3425,7 +3537,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3438,7 +3550,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3458,7 +3570,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3582,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3595,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3504,7 +3616,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3516,7 +3628,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3529,7 +3641,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3551,7 +3663,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3563,7 +3675,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3688,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3608,7 +3720,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3732,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3745,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GroupChanged) GetName() string {
@@ -3680,7 +3792,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3804,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3817,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -3718,7 +3830,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3842,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3855,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3763,7 +3875,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3887,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3900,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3809,7 +3921,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3821,7 +3933,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3834,7 +3946,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3858,7 +3970,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +3982,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +3995,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Ban) GetUserId() string {
@@ -3927,7 +4039,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4051,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4064,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -3995,7 +4107,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4119,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4132,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4055,7 +4167,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4067,7 +4179,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4080,7 +4192,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -4108,7 +4220,7 @@ type GroupAddQuota struct {
 
 func (x *GroupAddQuota) Reset() {
 	*x = GroupAddQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4120,7 +4232,7 @@ func (x *GroupAddQuota) String() string {
 func (*GroupAddQuota) ProtoMessage() {}
 
 func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4133,7 +4245,7 @@ func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAddQuota.ProtoReflect.Descriptor instead.
 func (*GroupAddQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GroupAddQuota) GetAddedUntil() int64 {
@@ -4154,7 +4266,7 @@ type ChannelInviteQuota struct {
 
 func (x *ChannelInviteQuota) Reset() {
 	*x = ChannelInviteQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4166,7 +4278,7 @@ func (x *ChannelInviteQuota) String() string {
 func (*ChannelInviteQuota) ProtoMessage() {}
 
 func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4179,7 +4291,7 @@ func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelInviteQuota.ProtoReflect.Descriptor instead.
 func (*ChannelInviteQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ChannelInviteQuota) GetCountsUntil() int64 {
@@ -4380,7 +4492,14 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x12\n" +
-	"\x10DissolveResponse\"_\n" +
+	"\x10DissolveResponse\"i\n" +
+	"\x10MemberIdsRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"F\n" +
+	"\x11MemberIdsResponse\x12\x19\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"_\n" +
 	"\x16MembersToInviteRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x03 \x01(\tR\x06cursorJ\x04\b\x02\x10\x03\"l\n" +
@@ -4466,7 +4585,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xd4%\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xb8&\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
@@ -4513,7 +4632,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"RevokeLink\x12 .kith.v1.RevokeInviteLinkRequest\x1a!.kith.v1.RevokeInviteLinkResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12_\n" +
 	"\bAdminLog\x12\x18.kith.v1.AdminLogRequest\x1a\x19.kith.v1.AdminLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12W\n" +
 	"\bPurgeLog\x12\x1d.kith.v1.PurgeAdminLogRequest\x1a\x1e.kith.v1.PurgeAdminLogResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12t\n" +
-	"\x0fMembersToInvite\x12\x1f.kith.v1.MembersToInviteRequest\x1a .kith.v1.MembersToInviteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
+	"\x0fMembersToInvite\x12\x1f.kith.v1.MembersToInviteRequest\x1a .kith.v1.MembersToInviteResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12b\n" +
+	"\tMemberIds\x12\x19.kith.v1.MemberIdsRequest\x1a\x1a.kith.v1.MemberIdsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\x06MayAdd\x12\x16.kith.v1.MayAddRequest\x1a\x17.kith.v1.MayAddResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12H\n" +
 	"\aInvited\x12\x17.kith.v1.InvitedRequest\x1a\x18.kith.v1.InvitedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12P\n" +
@@ -4543,7 +4663,7 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
@@ -4591,113 +4711,115 @@ var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*ChangeGroupResponse)(nil),         // 43: kith.v1.ChangeGroupResponse
 	(*DissolveRequest)(nil),             // 44: kith.v1.DissolveRequest
 	(*DissolveResponse)(nil),            // 45: kith.v1.DissolveResponse
-	(*MembersToInviteRequest)(nil),      // 46: kith.v1.MembersToInviteRequest
-	(*MembersToInviteResponse)(nil),     // 47: kith.v1.MembersToInviteResponse
-	(*ReviewJoinedRequest)(nil),         // 48: kith.v1.ReviewJoinedRequest
-	(*ReviewJoinedResponse)(nil),        // 49: kith.v1.ReviewJoinedResponse
-	(*ReviewAddedRequest)(nil),          // 50: kith.v1.ReviewAddedRequest
-	(*ReviewAddedResponse)(nil),         // 51: kith.v1.ReviewAddedResponse
-	(*UndoAddingRequest)(nil),           // 52: kith.v1.UndoAddingRequest
-	(*UndoAddingResponse)(nil),          // 53: kith.v1.UndoAddingResponse
-	(*RemoveMinorRequest)(nil),          // 54: kith.v1.RemoveMinorRequest
-	(*RemoveMinorResponse)(nil),         // 55: kith.v1.RemoveMinorResponse
-	(*EvictRequest)(nil),                // 56: kith.v1.EvictRequest
-	(*EvictResponse)(nil),               // 57: kith.v1.EvictResponse
-	(*DisbandRequest)(nil),              // 58: kith.v1.DisbandRequest
-	(*DisbandResponse)(nil),             // 59: kith.v1.DisbandResponse
-	(*DissolvePageRequest)(nil),         // 60: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),        // 61: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),                // 62: kith.v1.GroupCreated
-	(*MemberJoined)(nil),                // 63: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                  // 64: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),               // 65: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),                 // 66: kith.v1.RoleChanged
-	(*GroupChanged)(nil),                // 67: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),              // 68: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),               // 69: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),          // 70: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),             // 71: kith.v1.InvitationEnded
-	(*Ban)(nil),                         // 72: kith.v1.Ban
-	(*InvitedPerson)(nil),               // 73: kith.v1.InvitedPerson
-	(*Invitation)(nil),                  // 74: kith.v1.Invitation
-	(*Adder)(nil),                       // 75: kith.v1.Adder
-	(*GroupAddQuota)(nil),               // 76: kith.v1.GroupAddQuota
-	(*ChannelInviteQuota)(nil),          // 77: kith.v1.ChannelInviteQuota
-	(*Permissions)(nil),                 // 78: kith.v1.Permissions
-	(JoinRule)(0),                       // 79: kith.v1.JoinRule
-	(Role)(0),                           // 80: kith.v1.Role
-	(Conversation_Type)(0),              // 81: kith.v1.Conversation.Type
-	(Right_Kind)(0),                     // 82: kith.v1.Right.Kind
-	(*CustomRole)(nil),                  // 83: kith.v1.CustomRole
-	(*Restriction)(nil),                 // 84: kith.v1.Restriction
-	(Admission_How)(0),                  // 85: kith.v1.Admission.How
-	(*MemberAttribute)(nil),             // 86: kith.v1.MemberAttribute
-	(*CreateCustomRoleRequest)(nil),     // 87: kith.v1.CreateCustomRoleRequest
-	(*ChangeCustomRoleRequest)(nil),     // 88: kith.v1.ChangeCustomRoleRequest
-	(*DeleteCustomRoleRequest)(nil),     // 89: kith.v1.DeleteCustomRoleRequest
-	(*AssignRolesRequest)(nil),          // 90: kith.v1.AssignRolesRequest
-	(*SetMemberTitleRequest)(nil),       // 91: kith.v1.SetMemberTitleRequest
-	(*SetMemberAttributesRequest)(nil),  // 92: kith.v1.SetMemberAttributesRequest
-	(*RestrictMemberRequest)(nil),       // 93: kith.v1.RestrictMemberRequest
-	(*SanctionEndsRequest)(nil),         // 94: kith.v1.SanctionEndsRequest
-	(*AskToJoinRequest)(nil),            // 95: kith.v1.AskToJoinRequest
-	(*WithdrawJoinRequestRequest)(nil),  // 96: kith.v1.WithdrawJoinRequestRequest
-	(*ListJoinRequestsRequest)(nil),     // 97: kith.v1.ListJoinRequestsRequest
-	(*DecideJoinRequestRequest)(nil),    // 98: kith.v1.DecideJoinRequestRequest
-	(*OwnJoinRequestsRequest)(nil),      // 99: kith.v1.OwnJoinRequestsRequest
-	(*NoteJoinRequestRequest)(nil),      // 100: kith.v1.NoteJoinRequestRequest
-	(*EndJoinRequestsRequest)(nil),      // 101: kith.v1.EndJoinRequestsRequest
-	(*CreateInviteLinkRequest)(nil),     // 102: kith.v1.CreateInviteLinkRequest
-	(*ListInviteLinksRequest)(nil),      // 103: kith.v1.ListInviteLinksRequest
-	(*RevokeInviteLinkRequest)(nil),     // 104: kith.v1.RevokeInviteLinkRequest
-	(*AdminLogRequest)(nil),             // 105: kith.v1.AdminLogRequest
-	(*PurgeAdminLogRequest)(nil),        // 106: kith.v1.PurgeAdminLogRequest
-	(*CreateCustomRoleResponse)(nil),    // 107: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 108: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 109: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 110: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 111: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 112: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 113: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 114: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 115: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 116: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 117: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 118: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 119: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 120: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 121: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 122: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 123: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 124: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 125: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 126: kith.v1.PurgeAdminLogResponse
+	(*MemberIdsRequest)(nil),            // 46: kith.v1.MemberIdsRequest
+	(*MemberIdsResponse)(nil),           // 47: kith.v1.MemberIdsResponse
+	(*MembersToInviteRequest)(nil),      // 48: kith.v1.MembersToInviteRequest
+	(*MembersToInviteResponse)(nil),     // 49: kith.v1.MembersToInviteResponse
+	(*ReviewJoinedRequest)(nil),         // 50: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),        // 51: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),          // 52: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),         // 53: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),           // 54: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),          // 55: kith.v1.UndoAddingResponse
+	(*RemoveMinorRequest)(nil),          // 56: kith.v1.RemoveMinorRequest
+	(*RemoveMinorResponse)(nil),         // 57: kith.v1.RemoveMinorResponse
+	(*EvictRequest)(nil),                // 58: kith.v1.EvictRequest
+	(*EvictResponse)(nil),               // 59: kith.v1.EvictResponse
+	(*DisbandRequest)(nil),              // 60: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),             // 61: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),         // 62: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 63: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 64: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 65: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 66: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 67: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 68: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 69: kith.v1.GroupChanged
+	(*GroupDissolved)(nil),              // 70: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 71: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 72: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 73: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 74: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 75: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 76: kith.v1.Invitation
+	(*Adder)(nil),                       // 77: kith.v1.Adder
+	(*GroupAddQuota)(nil),               // 78: kith.v1.GroupAddQuota
+	(*ChannelInviteQuota)(nil),          // 79: kith.v1.ChannelInviteQuota
+	(*Permissions)(nil),                 // 80: kith.v1.Permissions
+	(JoinRule)(0),                       // 81: kith.v1.JoinRule
+	(Role)(0),                           // 82: kith.v1.Role
+	(Conversation_Type)(0),              // 83: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 84: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 85: kith.v1.CustomRole
+	(*Restriction)(nil),                 // 86: kith.v1.Restriction
+	(Admission_How)(0),                  // 87: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 88: kith.v1.MemberAttribute
+	(*CreateCustomRoleRequest)(nil),     // 89: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 90: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 91: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 92: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 93: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 94: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 95: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 96: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 97: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 98: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 99: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 100: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 101: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 102: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 103: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 104: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 105: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 106: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 107: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 108: kith.v1.PurgeAdminLogRequest
+	(*CreateCustomRoleResponse)(nil),    // 109: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 110: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 111: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 112: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 113: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 114: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 115: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 116: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 117: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 118: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 119: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 120: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 121: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 122: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 123: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 124: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 125: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 126: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 127: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 128: kith.v1.PurgeAdminLogResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	78,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	79,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	78,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	79,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	80,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	81,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	82,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
-	83,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	80,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	81,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	80,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	81,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	82,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	83,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	84,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	85,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
 	6,   // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
 	6,   // 9: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	80,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	84,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
-	85,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
-	86,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	82,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	86,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	87,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	88,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
 	6,   // 14: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	74,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	76,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
 	37,  // 16: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	80,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	78,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	79,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	80,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	78,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	79,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	74,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	82,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	80,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	81,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	82,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	80,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	81,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	76,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
 	0,   // 24: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
 	2,   // 25: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
 	4,   // 26: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
@@ -4716,90 +4838,92 @@ var file_actors_feature_groups_groups_proto_depIdxs = []int32{
 	42,  // 39: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
 	44,  // 40: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
 	7,   // 41: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
-	87,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
-	88,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
-	89,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
-	90,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
-	91,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
-	92,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
-	93,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
-	94,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
-	95,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
-	96,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
-	97,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
-	98,  // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
-	99,  // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
-	100, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
-	101, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
-	102, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
-	103, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
-	104, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
-	105, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
-	106, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
-	46,  // 62: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
-	21,  // 63: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	23,  // 64: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	25,  // 65: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	27,  // 66: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	48,  // 67: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	50,  // 68: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	52,  // 69: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	54,  // 70: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
-	56,  // 71: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
-	58,  // 72: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
-	60,  // 73: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 74: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 75: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,   // 76: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	10,  // 77: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	12,  // 78: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	30,  // 79: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	14,  // 80: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	16,  // 81: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
-	18,  // 82: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	20,  // 83: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	32,  // 84: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	34,  // 85: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	36,  // 86: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	39,  // 87: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	41,  // 88: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	43,  // 89: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	45,  // 90: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	8,   // 91: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	107, // 92: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	108, // 93: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	109, // 94: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	110, // 95: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	111, // 96: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	112, // 97: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	113, // 98: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	114, // 99: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	115, // 100: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	116, // 101: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	117, // 102: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	118, // 103: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	119, // 104: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	120, // 105: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	121, // 106: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	122, // 107: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	123, // 108: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	124, // 109: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	125, // 110: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	126, // 111: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	47,  // 112: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
-	22,  // 113: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	24,  // 114: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	26,  // 115: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	28,  // 116: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	49,  // 117: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	51,  // 118: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	53,  // 119: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	55,  // 120: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
-	57,  // 121: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
-	59,  // 122: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
-	61,  // 123: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	74,  // [74:124] is the sub-list for method output_type
-	24,  // [24:74] is the sub-list for method input_type
+	89,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	90,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	91,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	92,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	93,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	94,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	95,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	96,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	97,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	98,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	99,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	100, // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	101, // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	102, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	103, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	104, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	105, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	106, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	107, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	108, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	48,  // 62: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
+	46,  // 63: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
+	21,  // 64: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	23,  // 65: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	25,  // 66: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	27,  // 67: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	50,  // 68: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	52,  // 69: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	54,  // 70: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	56,  // 71: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
+	58,  // 72: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
+	60,  // 73: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	62,  // 74: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 75: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 76: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	5,   // 77: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	10,  // 78: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	12,  // 79: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	30,  // 80: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	14,  // 81: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	16,  // 82: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
+	18,  // 83: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	20,  // 84: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	32,  // 85: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	34,  // 86: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	36,  // 87: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	39,  // 88: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	41,  // 89: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	43,  // 90: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	45,  // 91: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	8,   // 92: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	109, // 93: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	110, // 94: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	111, // 95: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	112, // 96: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	113, // 97: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	114, // 98: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	115, // 99: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	116, // 100: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	117, // 101: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	118, // 102: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	119, // 103: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	120, // 104: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	121, // 105: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	122, // 106: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	123, // 107: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	124, // 108: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	125, // 109: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	126, // 110: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	127, // 111: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	128, // 112: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	49,  // 113: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
+	47,  // 114: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
+	22,  // 115: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	24,  // 116: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	26,  // 117: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	28,  // 118: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	51,  // 119: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	53,  // 120: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	55,  // 121: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	57,  // 122: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
+	59,  // 123: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
+	61,  // 124: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	63,  // 125: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	75,  // [75:126] is the sub-list for method output_type
+	24,  // [24:75] is the sub-list for method input_type
 	24,  // [24:24] is the sub-list for extension type_name
 	24,  // [24:24] is the sub-list for extension extendee
 	0,   // [0:24] is the sub-list for field type_name
@@ -4820,7 +4944,7 @@ func file_actors_feature_groups_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   78,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
