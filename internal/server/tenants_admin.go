@@ -231,8 +231,11 @@ func (o Operator) Token(req httpapi.TokenRequest) (token httpapi.Token, err erro
 	}
 	now := o.Host.Now().Unix()
 	token.Claims = auth.Claims{User: req.User, Tenant: t.Name, Device: req.Device, Audience: settingsOf(t).Audience, IssuedAt: now, Expires: now + req.Seconds}
-	if token.Token, err = auth.MintAccess(settingsOf(t).key, token.Claims); err != nil {
+	if token.Token, err = auth.Mint(settingsOf(t).key, token.Claims); err != nil {
 		return token, errInvalidOperatorArgument.With(err)
+	}
+	if _, _, refused := o.Verifier.Verify(token.Token); refused != nil && !t.Suspended {
+		return httpapi.Token{}, errInvalidOperatorArgument.With("the tenant would reject the token (" + refused.Error() + "); if it has its own EdDSA key, sign with that key")
 	}
 	return token, nil
 }

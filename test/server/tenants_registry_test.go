@@ -259,7 +259,9 @@ func TestTenantRegistry_WorksWithOtherCommandsAndOwnKeys(t *testing.T) {
 	own, err := auth.Mint(private, auth.Claims{User: "ann", Tenant: "acme", Device: "phone", IssuedAt: time.Now().Unix(), Expires: time.Now().Unix() + 3600})
 	must(t, err)
 	s.runTenant(t, "set acme keys.eddsa=@"+servertest.ConfigFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))))
-	s.wantAccess(t, 200, own, s.tenantToken(t, "acme", "ann"))
+	s.wantAccess(t, 200, own)
+	err = (&cli.TokenCmd{DataDir: s.Dir, Tenant: "acme", User: "ann", Device: "cli", TTL: "1h"}).Execute(io.Discard, nil, time.Now())
+	servertest.WantError(t, "kith token", err, "its own EdDSA key")
 	s.runTenant(t, "set acme keys.eddsa=")
 	s.wantAccess(t, 401, own)
 	s.Post(t, "SignIn.Methods", `{"tenant":"acme"}`).WantNot(t, "password") // Users.Token must not open sign-up.
