@@ -548,18 +548,23 @@ func (f *consumerRunner) advance() {
 // shutdown.
 const concurrentRetryDelay = time.Second
 
+// maxStartedTenants limits Progress.Begun, which every commit stores. A consumer with a full list handles
+// the events of all tenants.
+const maxStartedTenants = 64
+
 // startTenant enables the consumer for a tenant when its StartEvent occurs. This is stored in the same
 // commit as the event, so no later event is missed.
 func (f *consumerRunner) startTenant(t entity.Tenant) {
 	old := *f.startedTenants.Load()
-	if at, known := slices.BinarySearch(old, uint32(t)); !known {
+	if at, known := slices.BinarySearch(old, uint32(t)); !known && len(old) < maxStartedTenants {
 		f.startedTenants.Store(new(slices.Insert(slices.Clone(old), at, uint32(t))))
 	}
 }
 
 func (f *consumerRunner) hasStarted(t entity.Tenant) bool {
-	_, known := slices.BinarySearch(*f.startedTenants.Load(), uint32(t))
-	return known || f.StartEvent == nil
+	started := *f.startedTenants.Load()
+	_, known := slices.BinarySearch(started, uint32(t))
+	return known || len(started) >= maxStartedTenants || f.StartEvent == nil
 }
 
 // withStartedTenants returns the given progress with the list of started tenants filled in.

@@ -168,6 +168,8 @@ func (x *Exchange) AccessCheck() func() error {
 		case ended != nil, x.route.method == nil:
 		case x.allowed != nil:
 			p = x.allowed()
+		case x.lease.KeyStatus.Revoked(): // The key was removed, or the tenant was suspended or deleted.
+			p = ProblemOf(auth.ErrExpired)
 		case now != signOuts && x.Caller.Device != "":
 			signOuts, p = now, s.register(x)
 		}

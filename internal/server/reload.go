@@ -195,15 +195,18 @@ func (n *Node) reloadTenants(cfg config.Config) {
 // check setting changed, because that setting is part of the policy and requires a restart.
 func (n *Node) reloadSettings(t *tenancy.Tenant, read config.Tenant, geoIPs geoIPCache) {
 	s := settingsOf(t)
-	s.Tenant = new(*s.Tenant)
+	next := *s.Tenant
 	if read.Webhook.Check == s.Webhook.Check {
-		s.Webhook, s.Processors = read.Webhook, read.Processors
+		next.Webhook, next.Processors = read.Webhook, read.Processors
 	}
 	geoIP, err := geoIPs.read(read.SignIn)
 	if err == nil {
-		s.SignIn = read.SignIn
+		next.SignIn = read.SignIn
 	} else if n.notReloaded("failed to reload sign-in settings", "tenant", t.Name, "error", err); s.signIn != nil {
 		geoIP = s.signIn.GeoIP
+	}
+	if !reflect.DeepEqual(&next, s.Tenant) { // A copy takes several KiB per tenant.
+		s.Tenant = &next
 	}
 	n.setSignIn(t, geoIP)
 }

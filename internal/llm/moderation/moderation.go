@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"kith/internal/llm"
@@ -50,9 +51,15 @@ const (
 	answer   direction = "answer"
 )
 
+// sharedBuiltIn returns the rules of all tenants that have none of their own.
+var sharedBuiltIn = sync.OnceValue(builtIn)
+
 // New validates c and returns a Reviewer that sends its requests through a tenant's share of pool.
 func New(c Config, pool *outbound.Pool, tenant uint32) (*Reviewer, error) {
-	b := builtIn()
+	b := sharedBuiltIn()
+	if len(c.Rules) > 0 {
+		b = builtIn()
+	}
 	if err := c.read(b); err != nil {
 		return nil, err
 	}
@@ -76,7 +83,7 @@ func New(c Config, pool *outbound.Pool, tenant uint32) (*Reviewer, error) {
 
 // Unavailable returns a Reviewer whose reviews fail with ErrDown for the given reason.
 func Unavailable(reason error) *Reviewer {
-	return &Reviewer{rules: builtIn(), remotes: []remote{failingRemote{reason}}}
+	return &Reviewer{rules: sharedBuiltIn(), remotes: []remote{failingRemote{reason}}}
 }
 
 type failingRemote struct{ reason error }

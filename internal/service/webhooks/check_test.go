@@ -168,3 +168,15 @@ func TestCheck_OneAtATimePerSender(t *testing.T) {
 		}
 	}
 }
+
+func TestCheck_BusyTenantLeavesRoomForOthers(t *testing.T) {
+	t.Parallel()
+	server, _ := endpointOf(t, status(204))
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	for _, busy := range []entity.Tenant{2, 1} {
+		fx.checks, fx.queue(busy).checking = maxChecks, maxChecks
+		if got := fx.checked("hello").Reply.(*pb.CheckMessageResponse).Busy; got != (busy == 1) {
+			t.Errorf("tenant %d uses all checks, and tenant 1 is rejected: %t", busy, got)
+		}
+	}
+}
