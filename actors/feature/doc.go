@@ -357,6 +357,22 @@
 // instead (see httpapi.Route). Register the handler of gateway methods with h.Handle. Test routes
 // with package httpapitest; internal/service/calendars is a short example.
 //
+// # Services and tenants
+//
+// Add one entry to listServices in internal/server/services.go, with only the functions that your
+// service needs, such as Open, Start, Reload and Stop. See internal/server/push.go for an example.
+//
+// Tenants are added, changed and removed while the server runs, so never copy them into a map. Keep
+// per-tenant state in a tenancy.Slot, which builds it on first use and again after a change:
+//
+//	s.clients = tenancy.NewSlot(func(t *tenancy.Tenant, old *client) *client {
+//		return &client{transport: s.Pool.Transport(uint32(t.Number), false)}
+//	})
+//
+//	c := s.clients.Of(s.Tenants.Get(caller.Tenant)) // nil if the tenant has been removed
+//
+// Send requests through the shared outbound.Pool, and use Tenant.Label instead of the name in metrics.
+//
 // # Features in a custom server
 //
 // To run a feature that is not part of Kith, copy docs/example to servers/NAME. Its main function
