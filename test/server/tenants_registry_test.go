@@ -111,9 +111,8 @@ func testTenantLifecycle(t *testing.T, a, b, c *testServer) {
 	ann := c.tenantToken(t, "acme", "ann")
 	everywhere(b, 200, first, ann, bob)
 	a.sendToBob(t, ann, "hello from acme").Want(t, 200, "")
-	servertest.Eventually(t, "bob has the message", func() bool {
-		return strings.Contains(c.Post(t, "Dialogs.List", "{}", bearer(bob)...).Text, "hello from acme")
-	})
+	id := c.Post(t, "Directs.Open", `{"user_id":"ann"}`, bearer(bob)...).Want(t, 200, "").Field("conversation_id")
+	c.Post(t, "Messages.History", `{"conversation_id":`+id+"}", bearer(bob)...).Want(t, 200, "hello from acme")
 
 	c.runTenant(t, "set acme policy.max_text_bytes=100")
 	c.sendToBob(t, ann, strings.Repeat("x", 200)).Want(t, 413, "")

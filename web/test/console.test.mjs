@@ -171,7 +171,7 @@ inConsole(
   },
 );
 
-inConsole('in the console an operator creates, changes, suspends and deletes a tenant', async ({ page, server }) => {
+inConsole('the console creates, changes, suspends and deletes a tenant', async ({ page, server }) => {
   const dialog = page.getByRole('dialog');
   const createUser = (key) => server.call(key, 'Users.Create', { user_id: 'dan' });
   const takeSecret = async () => {
