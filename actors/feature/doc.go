@@ -177,6 +177,10 @@
 //	entity.ReadAhead   a query's scan that skips hidden rows until its page is full
 //	entity.Refill      a limited number of passes, each of which depends on the previous answers
 //
+// Prefetching only fills the query's cache of answers, and the loop after it stays unchanged (see
+// polls/results.go). Visibility checks in tribes and threads also ask, so call v.PrefetchVisible before
+// a loop over v.Visible or scope.Allows (see pins/pins.go).
+//
 // Never discard the error of an ask; a test forbids it. The error is always the other entity's answer,
 // because an unreachable store fails the whole call as overloaded. Compare it with errors.Is.
 //
