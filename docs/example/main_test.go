@@ -112,10 +112,13 @@ func TestCustomFeature_ReachesWebhook(t *testing.T) {
 		fmt.Fprintf(w, `{"refused": %t}`, bytes.Contains(body, []byte("spam")))
 	}))
 	defer endpoint.Close()
-	const hook = "tenants.demo.webhook."
+	for key, value := range map[string]string{
+		"URL": endpoint.URL, "SECRET": "whsec_" + strings.Repeat("abcd", 11), "CHECK": "refuse", "INSECURE_HTTP": "true", "INSECURE_PRIVATE_ADDRESSES": "true",
+	} {
+		t.Setenv("KITH_TENANTS__DEMO__WEBHOOK__"+key, value)
+	}
 	dir := t.TempDir()
-	s := serve(t, dir, current, hook+"url="+endpoint.URL, hook+"secret=whsec_"+strings.Repeat("abcd", 11), hook+"check=refuse",
-		hook+"insecure_http=true", hook+"insecure_private_addresses=true")
+	s := serve(t, dir, current)
 	defer s.stop()
 	deadline := time.Now().Add(time.Minute)
 	call := func(method, request, want string) string {
@@ -127,14 +130,14 @@ func TestCustomFeature_ReachesWebhook(t *testing.T) {
 			if bytes.Contains(out, []byte(want)) {
 				return string(out)
 			}
-			if !bytes.Contains(out, []byte("message_check_unavailable")) || time.Now().After(deadline) { // A check can time out on a slow machine.
+			if !bytes.Contains(out, []byte("is not responding")) || time.Now().After(deadline) { // A check can time out on a slow machine.
 				t.Fatalf("%s = %s (%v), want %s", method, out, err, want)
 			}
 		}
 	}
-	call("Profiles.Change", `{"bio":"spam"}`, "message_rejected")
+	call("Profiles.Change", `{"first_name":"spam"}`, "rejected by moderation")
 	here := regexp.MustCompile(`"conversation_id": ?\d+`).FindString(call("Groups.Create", `{"name":"Home"}`, "conversation_id"))
-	call("Todos.Add", `{`+here+`,"text":"spam"}`, "message_rejected")
+	call("Todos.Add", `{`+here+`,"text":"spam"}`, "rejected by moderation")
 	call("Todos.Add", `{`+here+`,"text":"sweep"}`, `"seq"`)
 	for _, want := range []string{
 		`{"tenant":"demo","user_id":"ann","method":"Profiles.Change","content":{"text":{"text":"spam"}}}`,
