@@ -281,6 +281,7 @@ func (c *Core) passivate(s *shard, a *Activation) {
 func (c *Core) Tick() {
 	defer c.timers.tick()
 	c.consumers.tick()
+	defer c.deleter.resume()
 	defer c.sweeper.tick()
 	c.compareClocks()
 	now := c.Clock.Elapsed()
@@ -304,6 +305,9 @@ func (c *Core) Tick() {
 
 // idleTimeout returns how long an idle entity stays loaded.
 func (c *Core) idleTimeout(ref entity.Ref) time.Duration {
+	if c.Deletions().Has(ref.Tenant) {
+		return 0
+	}
 	if c.ShortLived != nil && c.ShortLived(ref) {
 		return c.ShortIdleAfter
 	}

@@ -16,8 +16,9 @@ type commitItem struct {
 
 	rowsRead, bytesRead int // from the store
 
-	removedTell *entity.Tell // the writes remove this tell from the outbox
-	after       func()       // called when the outcome has been released; may be nil
+	deletesTenants bool         // the writes come from the tenantDeleter
+	removedTell    *entity.Tell // the writes remove this tell from the outbox
+	after          func()       // called when the outcome has been released; may be nil
 }
 
 // A Group is a batch of outcomes that are committed together. It must not be used after Release.
@@ -98,6 +99,7 @@ func (c *Core) Take() *Group {
 // Sync assigns a revision to a group and makes it durable. A group without writes needs no fsync, because
 // all earlier groups are already durable. In a cluster, its replies still go through the replicated log.
 func (c *Core) Sync(g *Group) error {
+	c.rejectDeleted(g)
 	revision := c.revision + 1
 	for i := range g.items {
 		out := &g.items[i].out

@@ -104,10 +104,16 @@ func (r *Replica) BeforeApply(b *CommitResults) {
 
 // AfterApply must be called once a commit's rows are readable, before the next commit is applied.
 func (r *Replica) AfterApply(revision uint64) {
-	if r.LoadStoredTenants == nil || revision == 0 || r.lastWrites.last(entity.TenantRegistry) != revision {
+	if revision == 0 || r.lastWrites.last(entity.TenantRegistry) != revision {
 		return
 	}
-	if err := r.LoadStoredTenants(false); err != nil {
+	view := r.Storage.Snapshot()
+	defer r.closeView(view)
+	err := r.readDeletions(view)
+	if err == nil && r.LoadStoredTenants != nil {
+		err = r.LoadStoredTenants(false)
+	}
+	if err != nil {
 		r.Fatal(err)
 	}
 }

@@ -428,7 +428,11 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 			done(errPanicked, true)
 		}
 	}()
-	if !f.core.ended.Load() {
+	switch {
+	case f.core.ended.Load():
+	case f.core.Deletions().Has(e.Ref.Tenant):
+		done(nil, false)
+	default:
 		f.handler.Handle(e, func(err error) { done(err, false) })
 	}
 }

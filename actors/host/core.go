@@ -127,6 +127,8 @@ type Config struct {
 	MaxMailbox int
 	// MaxTellsPerCaller limits each caller's concurrent tells. The default is 256.
 	MaxTellsPerCaller int
+	// MaxScannedTimers limits the timers that the deletion of a tenant scans per commit. The default is 4,096.
+	MaxScannedTimers int
 	// MaxUnreleased is the number of uncommitted outcomes at which client calls are rejected. The default
 	// is 65,536.
 	MaxUnreleased int
@@ -168,12 +170,13 @@ type Config struct {
 
 // The defaults of Config.
 const (
-	defaultMaxMailbox     = 1024
-	defaultMaxUnreleased  = 65536
-	defaultMaxIndexJobs   = 256 << 10
-	defaultMaxLoadedBytes = 1 << 30
-	defaultIdleAfter      = 5 * time.Minute
-	defaultShortIdleAfter = 500 * time.Millisecond
+	defaultMaxMailbox       = 1024
+	defaultMaxScannedTimers = 4096
+	defaultMaxUnreleased    = 65536
+	defaultMaxIndexJobs     = 256 << 10
+	defaultMaxLoadedBytes   = 1 << 30
+	defaultIdleAfter        = 5 * time.Minute
+	defaultShortIdleAfter   = 500 * time.Millisecond
 )
 
 // DefaultMaxUnreleasedBytes is the default for Config.MaxUnreleasedBytes. It is exported so that small
@@ -202,6 +205,7 @@ type Core struct {
 	auditMu    sync.Mutex // serializes RecordAudit
 	timers     timerRunner
 	sweeper    sweeper
+	deleter    tenantDeleter
 	throttle   throttle
 	budgets    timeBudgets
 	unknown    sync.Map // unknown method names that have been logged
@@ -229,7 +233,7 @@ func NewCore(cfg Config) (*Core, error) {
 // all of its entries.
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
 	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
-	c.outbox.core, c.timers.core, c.sweeper.core = c, c, c
+	c.outbox.core, c.timers.core, c.sweeper.core, c.deleter.core = c, c, c, c
 	c.timers.paused.Store(r.TimersPaused)
 	for i := range c.shards {
 		c.shards[i].activations = map[entity.Ref]*Activation{}

@@ -40,8 +40,9 @@ type indexer struct {
 	spent    prometheus.Counter
 	rebuilds *prometheus.CounterVec
 
-	mu   sync.Mutex // guards the fields below, and writing to the index
-	jobs indexQueue // updates that were read but not yet applied
+	mu        sync.Mutex // guards the fields below, and writing to the index
+	jobs      indexQueue // updates that were read but not yet applied
+	deletions uint64     // the Deletions.Version up to which deleted tenants were removed
 }
 
 const (
@@ -79,6 +80,9 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	r.indexer = ix
 	view := r.Index.Snapshot()
 	val, found, err := view.Get(ix.progressKey())
+	if err == nil {
+		ix.deletions, err = entity.ReadIndexDeletions(view)
+	}
 	err = errors.Join(err, entity.ReadIndexDeltas(view, func(ref entity.Ref, delta entity.IndexDelta) {
 		job := ix.jobs.jobFor(ref, r.Clock.Elapsed())
 		job.delta, job.stored = delta, true
@@ -128,7 +132,7 @@ func (ix *indexer) restart(because string, commit uint64) error {
 	if commit > 0 {
 		ix.replica.Log.Info("building the search index; searches find only recent messages until it is done", "because", because)
 	}
-	ix.jobs = indexQueue{}
+	ix.jobs, ix.deletions = indexQueue{}, 0
 	ix.progress.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
 	if err := ix.replica.Index.Discard(); err != nil {
 		return fmt.Errorf("discard the search index: %w", err)
@@ -198,7 +202,7 @@ func (r *Replica) indexClean(commit uint64) bool {
 	ix := r.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit)
+	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit) && !ix.hasDeleted()
 }
 
 // commit reads new journal entries, runs work, and stores the results. It reports whether more work
@@ -223,7 +227,7 @@ func (ix *indexer) commit(work func() []entity.Write) (more bool) {
 	}
 	ix.hasJobs.Store(len(ix.jobs.all) > 0)
 	ix.building.Store(builds)
-	return !whole || ix.hasJobs.Load() || ix.progress.Load().Read != nil
+	return !whole || ix.hasJobs.Load() || ix.progress.Load().Read != nil || ix.hasDeleted()
 }
 
 // advance implements commit, apart from the metrics. whole reports whether it reached the end of the
@@ -241,7 +245,7 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 		}
 		return false, ix.restart(indexStale, c.published.Load())
 	}
-	writes := ix.jobs.rows(work())
+	writes := append(ix.jobs.rows(work()), ix.unindexDeleted()...)
 	if until.Commit != come.Commit || come.Read != nil {
 		val, err := until.MarshalVT()
 		if err != nil {
@@ -321,9 +325,12 @@ func (ix *indexer) runJobs() (all []entity.Write) {
 			break
 		}
 		writes, more := []entity.Write(nil), true
-		if len(job.delta.Changes) > maxChanges {
+		switch {
+		case c.Deletions().Has(job.ref.Tenant):
+			more = false
+		case len(job.delta.Changes) > maxChanges:
 			writes = append(writes, job.drop())
-		} else {
+		default:
 			var fault error
 			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, job.ref, &job.delta)
 			c.recordReadFault(job.ref, fault) // One corrupt log must not stop indexing.

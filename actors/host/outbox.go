@@ -43,6 +43,7 @@ type pair struct{ from, to entity.Ref }
 // or awaiting a retry.
 type pairQueue struct {
 	tells   []*entity.Tell // the first maxQueued, and all replayed dead letters; never empty
+	count   int            // number of tells, in memory and in the store
 	fresh   int            // number of tells that are not replays
 	last    *entity.Tell   // newest tell that is not a replay
 	more    bool           // more tells follow last in the store
@@ -99,6 +100,11 @@ func (c *Core) resumeOutbox(view entity.Reader) error {
 // add queues a tell, and delivers it if it is the first of its pair.
 func (o *outbox) add(t *entity.Tell) {
 	o.mu.Lock()
+	if o.core.Deletions().Has(t.From.Tenant) {
+		o.mu.Unlock()
+		o.endReplay(t)
+		return
+	}
 	q := o.pair(t)
 	freed, more := o.join(q, t), q.more
 	first := q.queue(t) && len(q.tells) == 1
@@ -114,7 +120,7 @@ func (o *outbox) add(t *entity.Tell) {
 	}
 }
 
-// pair returns the queue for a tell. o.mu must be held.
+// pair returns the queue for a new tell, and counts the tell. o.mu must be held.
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
 		o.pairs, o.to, o.sent = map[pair]*pairQueue{}, map[entity.Ref]int{}, map[entity.Ref]int{}
@@ -126,6 +132,7 @@ func (o *outbox) pair(t *entity.Tell) *pairQueue {
 		o.pairs[pairOf(t)] = q
 		o.to[t.Call.To]++
 	}
+	q.count++
 	return q
 }
 
@@ -150,6 +157,7 @@ func (q *pairQueue) queue(t *entity.Tell) bool {
 // deliver sends a tell to its receiver. A tell that can never be run becomes a dead letter.
 func (o *outbox) deliver(t *entity.Tell) {
 	switch {
+	case o.core.Deletions().Has(t.From.Tenant): // dropTenants removes it.
 	case t.Unknown:
 		o.holdUnknown(t)
 	case t.Call.Method == nil && !t.Call.To.IsExternal():
@@ -233,8 +241,10 @@ func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 func (o *outbox) adopt(t *entity.Tell) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.pair(t).queue(t)
-	o.core.metrics.tells.Inc()
+	if !o.core.Deletions().Has(t.From.Tenant) {
+		o.pair(t).queue(t)
+		o.core.metrics.tells.Inc()
+	}
 }
 
 // newest returns the number of a pair's last in-memory tell, and whether the pair has any tells.
@@ -385,6 +395,7 @@ func (o *outbox) next(gone *entity.Tell) {
 		return
 	}
 	q.tells, q.panics, q.waits, q.waiting, q.held = q.tells[1:], 0, 0, false, false
+	q.count--
 	o.countBacklog(gone, -1)
 	if !gone.Replayed {
 		q.fresh--
@@ -404,9 +415,7 @@ func (o *outbox) next(gone *entity.Tell) {
 	}
 	o.mu.Unlock()
 	o.core.metrics.tells.Dec()
-	if gone.Replayed {
-		o.replaying.Add(-1)
-	}
+	o.endReplay(gone)
 	if following != nil {
 		o.deliver(following)
 		if !following.Replayed && !gone.Replayed {
@@ -415,6 +424,13 @@ func (o *outbox) next(gone *entity.Tell) {
 	}
 	if o.core.Policy(gone.Call.To.Tenant) != nil && !gone.Call.To.IsExternal() {
 		o.core.post(gone.Call.To, &Job{tell: gone, clearsInbox: true}, 0)
+	}
+}
+
+// endReplay updates the count of replays for a tell that has left the outbox.
+func (o *outbox) endReplay(t *entity.Tell) {
+	if t.Replayed && !t.Unknown {
+		o.replaying.Add(-1)
 	}
 }
 

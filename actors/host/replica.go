@@ -22,6 +22,9 @@ type Replica struct {
 	Config
 	core atomic.Pointer[Core] // nil unless this node is the leader
 
+	deletions       atomic.Pointer[Deletions]
+	registryVersion uint64 // the last version of entity.TenantRegistry that readDeletions has read
+
 	inFlight       atomic.Int64               // queries not yet answered, and calls not yet accepted or rejected
 	slow           atomic.Int64               // number of slow queries running
 	published      atomic.Uint64              // the revision of the last commit whose events have all been published
@@ -42,6 +45,7 @@ type Replica struct {
 // assigned them.
 func NewReplica(cfg Config) (*Replica, error) {
 	cfg.MaxTellsPerCaller = cmp.Or(cfg.MaxTellsPerCaller, defaultMaxTellsPerCaller)
+	cfg.MaxScannedTimers = cmp.Or(cfg.MaxScannedTimers, defaultMaxScannedTimers)
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
 	cfg.MaxIndexJobs = cmp.Or(cfg.MaxIndexJobs, defaultMaxIndexJobs)
@@ -67,6 +71,9 @@ func NewReplica(cfg Config) (*Replica, error) {
 		err = r.LoadStoredTenants(true)
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := r.readDeletions(view); err != nil {
 		return nil, err
 	}
 	journaled, err := entity.LastJournal(view)

@@ -19,7 +19,7 @@ import (
 
 // ErasedFile is the name of the erasure list. Older backups still contain erased users, so the server
 // reads the list at startup and erases them again before accepting connections. The list identifies users
-// only by their numbers, which are hashes.
+// only by their numbers, which are hashes. It also lists deleted tenants.
 //
 // The data directory and the backup directory each hold a copy. The effective list is the union of all
 // copies, so a lost or stale copy is harmless. Copies are always replaced atomically.
@@ -32,8 +32,8 @@ const checksumWord = "crc32 "
 // An Erasure is an entry in the erasure list.
 type Erasure struct {
 	At        int64  // in Unix milliseconds
-	User      uint64 // user number
-	Tenant    string
+	User      uint64 // user number; zero if the whole tenant was deleted
+	Tenant    string // the name of a configured tenant, or a StoredTenantName
 	ClaimedAt int64  // identifies the account, in Unix milliseconds; zero if unknown
 	Store     string // ID of the store and its backups; empty matches any store
 }
@@ -46,6 +46,23 @@ func (e Erasure) String() string {
 func (e Erasure) compare(o Erasure) int {
 	return cmp.Or(cmp.Compare(e.At, o.At), cmp.Compare(e.User, o.User), cmp.Compare(e.Tenant, o.Tenant),
 		cmp.Compare(e.ClaimedAt, o.ClaimedAt), cmp.Compare(e.Store, o.Store))
+}
+
+// StoredTenantName returns a stored tenant's name in the list, such as "#16777216". Its real name can be
+// reused.
+func StoredTenantName(t entity.Tenant) string { return fmt.Sprint("#", t) }
+
+// StoredTenant returns the number of e's tenant, or false if it is not a stored tenant.
+func (e Erasure) StoredTenant() (entity.Tenant, bool) {
+	digits, ok := strings.CutPrefix(e.Tenant, "#")
+	number, err := strconv.ParseUint(digits, 10, 32)
+	return entity.Tenant(number), ok && err == nil && entity.Tenant(number).IsStored()
+}
+
+// DeletedTenant returns the tenant whose deletion e records, or false if e is about a user.
+func (e Erasure) DeletedTenant() (entity.Tenant, bool) {
+	t, ok := e.StoredTenant()
+	return t, ok && e.User == 0
 }
 
 // AppliesTo reports whether e applies to the store with the given ID.

@@ -39,6 +39,7 @@ type erasureList struct {
 
 	applied atomic.Bool // set once startup has reapplied all erasures
 	written sync.Map    // entries already made durable, to deduplicate retries
+	skipped sync.Map    // the tenants whose erasures were not reapplied, because they were not served at startup
 
 	recheckBucket atomic.Bool       // the next write reads the bucket even if the list is unchanged
 	synced        []datadir.Erasure // the list after the last sync with the bucket; owned by writeAll
@@ -124,9 +125,13 @@ func (l *erasureList) sendToPeers() error {
 	return l.toOthers(list.people)
 }
 
+// tenant returns the name under which a tenant's users are listed.
 func (l *erasureList) tenant(number entity.Tenant) (string, error) {
+	if number.IsStored() {
+		return datadir.StoredTenantName(number), nil
+	}
 	view := l.db.Snapshot()
-	known, err := entity.ReadTenants(view)
+	known, err := entity.ReadConfiguredTenants(view)
 	if err = errors.Join(err, view.Close()); err != nil {
 		return "", err
 	}
@@ -250,9 +255,9 @@ func (l *erasureList) report(err error) error {
 	return err
 }
 
-// reapplyErasures erases listed users who still exist because the store was restored from an earlier
-// state, and waits until their data is gone. Cluster members skip this step, because their stores are
-// never rolled back.
+// reapplyErasures deletes listed tenants and users that still exist because the store was restored from an
+// earlier state, and waits until the users' data is gone. Cluster members skip this step, because their
+// stores are never rolled back.
 func (n *Node) reapplyErasures() error {
 	defer n.Erasures.applied.Store(true)
 	n.Erasures.recheckBucket.Store(true)
@@ -260,11 +265,21 @@ func (n *Node) reapplyErasures() error {
 	if list.unread != nil || n.Host.Clustered() { // Write errors are only logged, so that the server can start on a full disk.
 		return list.unread
 	}
+	if err := n.reapplyTenantDeletions(list.people); err != nil {
+		return err
+	}
 	store, begun := n.Erasures.store(), 0
 	for _, e := range list.people {
-		tenant, ok := n.Host.Tenant(e.Tenant)
+		tenant, ok := e.StoredTenant()
+		if !ok {
+			tenant, ok = n.Host.Tenant(e.Tenant)
+		}
 		if !ok || !e.AppliesTo(store) {
 			continue // The user is not served by this server.
+		}
+		if n.Host.Policy(tenant) == nil {
+			n.Erasures.skipped.Store(tenant, true)
+			continue
 		}
 		reply, err := n.CallAs(entity.Caller{Tenant: tenant, Number: e.User}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.At, ClaimedAt: e.ClaimedAt})
 		switch {

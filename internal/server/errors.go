@@ -38,6 +38,8 @@ var (
 		"a rehearsal cannot contact external servers")
 	errSearchIndexDisabled = entity.DefineError(entity.Conflict, "search_index_disabled",
 		"this server has no search index, because search = false is set or the disk was full at startup")
+	errTenantDeletionNotRecorded = entity.DefineError(entity.Overloaded, "tenant_deletion_not_recorded",
+		"the tenant was deleted, but a restore could bring it back until the erasure list can be written; the server keeps trying: {error}")
 	errErasureListWriteFailed = entity.DefineError(entity.Overloaded, "erasure_list_write_failed",
 		"the erasure list could not be written; check the server log")
 )

@@ -83,7 +83,7 @@ func (n *Node) openFiles() error {
 // files with their peers.
 func (n *Node) requireFilesDisk(registry *entity.Registry) error {
 	dir := filepath.Join(n.Config.FilesDir(), datadir.Objects)
-	all, missing := os.ReadDir(dir) // Tenant directories are never removed.
+	all, missing := os.ReadDir(dir) // A tenant's directory outlives its rows.
 	if n.Config.Files.S3.Set() || n.Config.ClusterFolders().IsMember() || slices.ContainsFunc(all, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return nil
 	}

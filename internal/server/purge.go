@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"kith/actors/host"
 	"kith/internal/config"
 	"kith/internal/datadir"
 	"kith/storage"
@@ -47,6 +48,8 @@ type purger struct {
 	took   time.Duration // duration of the last successful purge
 	erased int64         // time of the latest erasure, in Unix seconds
 	first  int64         // time of the oldest unpurged erasure; not persisted, since erased approximates it
+
+	deletions uint64 // the last host.Deletions.Version that counted as an erasure
 }
 
 // newPurger resumes the persisted purge schedule. For a new or restored store, the first interval starts
@@ -55,8 +58,8 @@ func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, b
 	p := &purger{db: db, beside: beside, every: cfg.Storage.PurgeEvery, path: filepath.Join(cfg.DataDir, datadir.PurgedFile), now: time.Now, log: log}
 	text, _ := keyfile.Read(p.path) // An unreadable file resets the schedule.
 	var incarnation uint64
-	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased); err != nil || incarnation != db.Incarnation() {
-		p.began, p.took, p.erased = p.now().Unix(), 0, 0
+	if _, err := fmt.Sscan(string(text), &incarnation, &p.began, &p.took, &p.erased, &p.deletions); err != nil || incarnation != db.Incarnation() {
+		p.began, p.took, p.erased, p.deletions = p.now().Unix(), 0, 0, 0
 		p.store()
 	}
 	return p
@@ -66,24 +69,45 @@ func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, b
 func (p *purger) noteErasure() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now := p.now().Unix(); now != p.erased {
-		if !p.uncovered(p.first) {
-			p.first = now
-			if p.uncovered(p.erased) {
-				p.first = p.erased
-			}
-		}
-		p.erased = now
+	if p.markErased() {
 		p.store()
 	}
+}
+
+// noteDeletions schedules an early purge if the deleted tenants have changed, even before a restart.
+func (p *purger) noteDeletions(version uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if version != p.deletions {
+		p.deletions = version
+		p.markErased()
+		p.store()
+	}
+}
+
+// markErased records an erasure at the current time, and reports whether that changed the schedule. The
+// caller must hold p.mu.
+func (p *purger) markErased() (changed bool) {
+	now := p.now().Unix()
+	if now == p.erased {
+		return false
+	}
+	if !p.uncovered(p.first) {
+		p.first = now
+		if p.uncovered(p.erased) {
+			p.first = p.erased
+		}
+	}
+	p.erased = now
+	return true
 }
 
 // uncovered reports whether the last purge may have missed an erasure that started at the Unix time
 // erased. The caller must hold p.mu.
 func (p *purger) uncovered(erased int64) bool { return erased+int64(PurgeAfter/time.Second) > p.began }
 
-// run purges on schedule until stop is closed.
-func (p *purger) run(stop <-chan struct{}) {
+// run purges on schedule until stop is closed. deletions returns the deleted tenants.
+func (p *purger) run(stop <-chan struct{}, deletions func() *host.Deletions) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() { // Runs until stop is closed.
 		<-stop
@@ -95,6 +119,7 @@ func (p *purger) run(stop <-chan struct{}) {
 			return
 		case <-time.After(wait):
 		}
+		p.noteDeletions(deletions().Version)
 		if wait = time.Second; p.now().Before(p.due()) && !(p.db.Low() && p.dueOnLowDisk()) {
 			continue
 		}
@@ -175,7 +200,7 @@ func (n *Node) purgeIndexAndLog(ctx context.Context, regular bool) error {
 
 // store persists the purge schedule. The caller must hold p.mu.
 func (p *purger) store() {
-	if err := keyfile.Replace(p.path, fmt.Appendln(nil, p.db.Incarnation(), p.began, int64(p.took), p.erased)); err != nil {
+	if err := keyfile.Replace(p.path, fmt.Appendln(nil, p.db.Incarnation(), p.began, int64(p.took), p.erased, p.deletions)); err != nil {
 		p.log.Warn("failed to save the purge schedule; a restart may delay the next purge beyond storage.purge_interval", "error", err)
 	}
 }
@@ -195,6 +220,7 @@ func (p *purger) collector() prometheus.Collector {
 // purge has completed since the call.
 func (n *Node) AgePurge(passed time.Duration) (purged func() bool) {
 	p := n.purger
+	p.noteDeletions(n.Host.Deletions().Version)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, at := range []*int64{&p.began, &p.erased, &p.first} {

@@ -84,3 +84,6 @@ func (readOnlyStore) Put(context.Context, string, string) error { return errBorr
 
 // Delete implements objects.Store.
 func (readOnlyStore) Delete(context.Context, string) error { return errBorrowed }
+
+// DeleteTenants implements objects.Store. It leaves the objects to the production server.
+func (readOnlyStore) DeleteTenants(context.Context, func(string) bool) error { return nil }

@@ -213,7 +213,9 @@ func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (http
 	if err != nil {
 		return httpapi.Tenant{}, err
 	}
-	err = o.changeRegistry("Tenants.Delete", &pb.DeleteTenantRequest{Number: row.Number})
+	if err = o.changeRegistry("Tenants.Delete", &pb.DeleteTenantRequest{Number: row.Number}); err == nil {
+		err = o.recordTenantDeletion()
+	}
 	return httpapi.Tenant{Tenant: row.Name, Source: "store", State: "deleted", Profile: row.Profile}, err
 }
 

@@ -52,6 +52,8 @@ func (n *Node) loadStoredTenants(starting bool) error {
 			n.Log.Error("stored tenant is not served", "tenant", row.Name, "error", err)
 			n.registryState.problems.Store(row.Number, err.Error())
 			removed = append(removed, entity.Tenant(row.Number))
+		} else if _, ok := n.Erasures.skipped.Load(t.Number); ok {
+			n.registryState.problems.Store(row.Number, "restart the server, which must reapply the tenant's erasures before serving it")
 		} else {
 			changed = append(changed, t)
 		}

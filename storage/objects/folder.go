@@ -24,8 +24,8 @@ const (
 	listBatch = 256
 )
 
-// folder is a Store in a local directory. It stores the object 7/abc… in the file 7/abc/abc…, and never
-// removes directories.
+// folder is a Store in a local directory. It stores the object 7/abc… in the file 7/abc/abc…. Only
+// DeleteTenants removes directories.
 type folder struct {
 	dir string
 	// durable is the set of directories whose entry in their parent this process has synced. An existing
@@ -181,6 +181,34 @@ func (f *folder) Delete(ctx context.Context, name string) error {
 	return nil
 }
 
+func (f *folder) DeleteTenants(ctx context.Context, selected func(tenant string) bool) error {
+	tenants, err := os.ReadDir(f.dir)
+	for _, e := range tenants {
+		if selected(e.Name()) {
+			err = errors.Join(err, f.removeTenant(ctx, filepath.Join(f.dir, e.Name())))
+		}
+	}
+	if err = errors.Join(err, syncPath(f.dir)); err != nil {
+		return fmt.Errorf("delete a tenant's objects: %w", err)
+	}
+	return nil
+}
+
+// removeTenant removes a tenant's directory one subdirectory at a time, so that ctx can interrupt it.
+func (f *folder) removeTenant(ctx context.Context, dir string) error {
+	fans, err := os.ReadDir(dir)
+	for i := 0; i < len(fans) && err == nil; i++ {
+		fan := filepath.Join(dir, fans[i].Name())
+		f.durable.Delete(fan)
+		err = errors.Join(os.RemoveAll(fan), ctx.Err())
+	}
+	if err != nil {
+		return err
+	}
+	f.durable.Delete(dir)
+	return remove(dir)
+}
+
 func (f *folder) List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error {
 	err := each(ctx, f.dir, func(tenant string, e fs.DirEntry) error {
 		number := e.Name()
@@ -197,9 +225,6 @@ func (f *folder) List(ctx context.Context, yield func(name string, bytes int64, 
 					return nil
 				}
 				info, err := e.Info()
-				if errors.Is(err, fs.ErrNotExist) {
-					return nil // It was deleted in the meantime.
-				}
 				if err == nil && !yield(name, info.Size(), info.ModTime()) {
 					return fs.SkipAll
 				}
@@ -213,7 +238,7 @@ func (f *folder) List(ctx context.Context, yield func(name string, bytes int64, 
 	return nil
 }
 
-// each visits the entries of dir until visit fails.
+// each visits the entries of dir until visit fails. It skips entries that were deleted in the meantime.
 func each(ctx context.Context, dir string, visit func(path string, e fs.DirEntry) error) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -228,7 +253,7 @@ func each(ctx context.Context, dir string, visit func(path string, e fs.DirEntry
 			return err
 		}
 		for _, e := range entries {
-			if err := visit(filepath.Join(dir, e.Name()), e); err != nil {
+			if err := visit(filepath.Join(dir, e.Name()), e); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}

@@ -36,6 +36,9 @@ type Store interface {
 	// Delete durably removes an object and any partial data from an interrupted Put. A missing object is
 	// not an error.
 	Delete(ctx context.Context, name string) error
+	// DeleteTenants durably removes all objects and partial data of the tenants for which selected returns
+	// true. It passes the tenant's number, as in an object name, and does not list other tenants' objects.
+	DeleteTenants(ctx context.Context, selected func(tenant string) bool) error
 	// List calls yield with each object's name, size and modification time, in no particular order, until
 	// yield returns false. yield may use the store.
 	List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error

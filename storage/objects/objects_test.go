@@ -101,6 +101,7 @@ func TestStore_Conformance(t *testing.T) {
 			"only names are names":                    names,
 			"only files become objects":               notFiles,
 			"a list has every object once":            listing,
+			"a tenant is deleted alone":               deletingTenants,
 			"an ended context ends each call":         cancelling,
 			"puts of one name leave a whole object":   racing,
 			"a large object needs only small buffers": large,
@@ -217,6 +218,19 @@ func listing(t *testing.T, s objects.Store) {
 	if got := list(t, s); len(got) != 0 {
 		t.Errorf("%d objects are left after each was deleted as it was listed", len(got))
 	}
+}
+
+func deletingTenants(t *testing.T, s objects.Store) {
+	for _, name := range []string{name(1), name(2), "7" + name(1)} {
+		put(t, s, name, []byte("a"))
+	}
+	for range 2 {
+		must(t, s.DeleteTenants(t.Context(), func(tenant string) bool { return tenant == "7" }))
+		if got, want := list(t, s), map[string]int64{"7" + name(1): 1}; !maps.Equal(got, want) {
+			t.Errorf("objects = %v, want %v", got, want)
+		}
+	}
+	must(t, s.Delete(t.Context(), name(1)))
 }
 
 func cancelling(t *testing.T, s objects.Store) {

@@ -231,8 +231,33 @@ func (b *bucket) delete(ctx context.Context, key string) error {
 	return wrapS3Error("delete", err)
 }
 
+func (b *bucket) DeleteTenants(ctx context.Context, selected func(tenant string) bool) error {
+	for dir := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
+		if dir.Err != nil {
+			return wrapS3Error("list", dir.Err)
+		}
+		if tenant, ok := strings.CutSuffix(strings.TrimPrefix(dir.Key, b.prefix), "/"); !ok || !selected(tenant) {
+			continue
+		}
+		var failed error
+		err := b.list(ctx, dir.Key, func(name string, _ int64, _ time.Time) bool {
+			failed = b.delete(ctx, name)
+			return failed == nil
+		})
+		if err = errors.Join(err, failed); err != nil {
+			return err
+		}
+	}
+	return wrapS3Error("list", ctx.Err())
+}
+
 func (b *bucket) List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error {
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
+	return b.list(ctx, b.prefix, yield)
+}
+
+// list is like List for the objects whose full keys start with prefix.
+func (b *bucket) list(ctx context.Context, prefix string, yield func(name string, bytes int64, at time.Time) bool) error {
+	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 		if o.Err != nil {
 			return wrapS3Error("list", o.Err)
 		}

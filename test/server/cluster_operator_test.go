@@ -190,7 +190,9 @@ func TestClusterRemove_ReassignsVotes(t *testing.T) {
 	awaitHealthy(t, b, c, d)
 	d.makeLeader(t)
 	c.Close(t)
-	servertest.Eventually(t, "c is away", func() bool { return strings.Contains(d.clusterStatus(), "One more voter failure would make the cluster unavailable") })
+	servertest.Eventually(t, "c is away", func() bool {
+		return strings.Contains(d.clusterStatus(), "One more voter failure would make the cluster unavailable")
+	})
 	servertest.WantError(t, "to remove a node that is needed", d.Host.Remove("b"), "add a node first")
 }
 
