@@ -105,6 +105,7 @@ func TestTenants_SuspensionAndRemovalApplyAtOnce(t *testing.T) {
 		t.Error("a suspended tenant's socket still works")
 	}
 	wantAll(403, "tenant_suspended")
+	wantPost(t, n, keys.Key, "Dialogs.List", "{}", 403, "tenant_suspended") // Does not pass through the sign-in service.
 	acme.Suspended = false
 	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
 	wantAll(200, "")
