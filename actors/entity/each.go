@@ -33,33 +33,6 @@ func Together(v Viewer, fns ...func()) {
 	Each(v, fns, func(fn func()) struct{} { fn(); return struct{}{} })
 }
 
-// Refill calls pass until it returns false, but at most the given number of times, and returns its last
-// result. Use it to fill a page whose items other entities can hide. If Refill returns true, reply with a
-// short page and a cursor.
-//
-// Refill is the only loop that may contain asks. Each pass counts toward the method's round trips, so
-// Refill panics unless passes is from 1 to MaxRoundTrips.
-func Refill(viewer Viewer, passes int, pass func() (more bool)) (more bool) {
-	if passes < 1 || passes > MaxRoundTrips {
-		panic(fmt.Sprintf("entity: Refill takes 1 to %d passes, not %d", MaxRoundTrips, passes))
-	}
-	v := viewer.view()
-	q := v.state()
-	outer := q.branch
-	var open askAbort
-	for more = true; more && passes > 0 && open == nil; passes-- {
-		q.branch.sites = nil
-		open = catchAsks(func() { more = pass() })
-		outer.asked = outer.asked || q.branch.sites != nil
-	}
-	q.branch = outer
-	v.checkLoop()
-	if open != nil {
-		panic(open)
-	}
-	return more
-}
-
 // A branch is the state of one sequential part of a call: the handler itself, or one call of Each's
 // function.
 type branch struct {

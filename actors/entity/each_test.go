@@ -180,15 +180,3 @@ func TestAskOptional_HidesOnlyRejections(t *testing.T) {
 	})
 	wantCode(t, out.Err, entity.Overloaded)
 }
-
-func TestRefill_StopsWhenFullOrAtItsLimit(t *testing.T) {
-	newLoopback(t).query(func(v *entity.View) {
-		for needed := 1; needed <= 4; needed++ {
-			passes := 0
-			more := entity.Refill(v, 3, func() bool { passes++; return passes < needed })
-			if passes != min(needed, 3) || more != (needed > 3) {
-				t.Errorf("a page that needs %d passes got %d, and more = %t", needed, passes, more)
-			}
-		}
-	})
-}

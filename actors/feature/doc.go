@@ -175,7 +175,6 @@
 //	entity.Together    different asks that do not depend on each other
 //	entity.Prefetch    a query's loop that stops early, or whose iterations depend on each other
 //	entity.ReadAhead   a query's scan that skips hidden rows until its page is full
-//	entity.Refill      a limited number of passes, each of which depends on the previous answers
 //
 // Prefetching only fills the query's cache of answers, and the loop after it stays unchanged (see
 // polls/results.go). Visibility checks in tribes and threads also ask, so call v.PrefetchVisible before

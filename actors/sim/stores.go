@@ -40,7 +40,7 @@ func NewShardedServer(reg *entity.Registry, report func(violation string)) *Serv
 	s := NewServer(reg)
 	s.network.report = report
 	s.reg = reg.WithStores(&s.network).WithLoopCheck(func(stack string) {
-		s.network.violate("asks in a loop; use entity.Each, AskAll or Refill:\n%s", scanFrames.ReplaceAllString(stack, ""))
+		s.network.violate("asks in a loop; use entity.Each, AskAll, Prefetch or ReadAhead:\n%s", scanFrames.ReplaceAllString(stack, ""))
 	})
 	s.stores = nil
 	for i := range Stores {
@@ -83,7 +83,7 @@ type Traffic struct {
 // Traffic returns the traffic of the last call or WithView, without its tells. It is zero on a single store.
 func (s *Server) Traffic() Traffic { return s.traffic }
 
-// Rows returns the stored rows. A sharded Server returns a merged copy.
+// Rows returns the stored rows. A sharded Server returns a merged copy, whose revisions are inconsistent.
 func (s *Server) Rows() *Model {
 	if len(s.stores) == 1 {
 		return s.stores[0].rows

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,16 +58,6 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 		{"a loop on another store", `asks in a loop.*\n\S*entitytest/feature.go:\d+ `, 3, func(v entity.Viewer) {
 			entity.AskOptional[*entitytest.LookResponse](v, &entitytest.LookRequest{CounterId: 2, Acts: []*entitytest.Act{entitytest.Ask(3), entitytest.Ask(4)}})
 		}},
-		{"Refill", none, 3, func(v entity.Viewer) {
-			id := uint64(1)
-			entity.Refill(v, 3, func() bool { id++; return askSum(v, id) })
-		}},
-		{"Refill in a loop", loop, 2, func(v entity.Viewer) {
-			twice(func(id uint64) { entity.Refill(v, 1, func() bool { return askSum(v, id) }) })
-		}},
-		{"a loop in Refill", loop, 2, func(v entity.Viewer) {
-			entity.Refill(v, 1, func() bool { twice(func(id uint64) { askSum(v, id) }); return false })
-		}},
 	}
 	var handler func(entity.Viewer)
 	reg, ann := registryWith(t, func(v entity.Viewer) { handler(v) }), entity.UserCaller(1, "ann", "phone")
@@ -86,6 +77,22 @@ func TestShardedServer_ChecksRoundTrips(t *testing.T) {
 			t.Fatal(err)
 		}
 		check("command")
+	}
+}
+
+func TestShardedServer_AllowsLoopWithinReadAhead(t *testing.T) {
+	reg, ids := registryWith(t, nil), []uint64{2, 3, 4, 5, 6, 7, 8, 9}
+	for limit, want := range map[int]int{8: 2, 6: 4} {
+		looped := false
+		s := NewShardedServer(reg, func(string) { looped = true })
+		s.WithView(entity.UserCaller(1, "ann", "phone"), func(v *entity.View) {
+			for _, id := range entity.ReadAhead(v, slices.All(ids), 1, limit, func(_ int, id uint64) { askSum(v, id) }) {
+				askSum(v, id)
+			}
+		})
+		if got := s.Traffic().RoundTrips; got != want || looped != (limit < len(ids)) {
+			t.Errorf("limit %d: got %d round trips and loop = %t, want %d", limit, got, looped, want)
+		}
 	}
 }
 
