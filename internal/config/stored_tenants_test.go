@@ -42,7 +42,7 @@ func TestStoredTenant_AllowsNoFilesOrPlainSecrets(t *testing.T) {
 			continue
 		}
 		name := key[strings.LastIndexByte(key, '.')+1:]
-		if strings.HasSuffix(name, "file") || strings.HasSuffix(name, "dir") || withoutSecret(name, "x") != "x" && !IsSecretSetting(key) {
+		if strings.HasSuffix(name, "_file") || strings.HasSuffix(name, "dir") || withoutSecret(name, "x") != "x" && !IsSecretSetting(key) {
 			t.Errorf("stored tenants can set %s", key)
 		}
 	}

@@ -43,7 +43,7 @@ func (n *Node) loadStoredTenants(starting bool) error {
 			return err
 		}
 	}
-	var changed []StoredTenant
+	changed := make([]StoredTenant, 0, len(rows)) // The elements are kilobytes long, so avoid growing the slice.
 	var removed []entity.Tenant
 	for _, row := range rows {
 		if n.registryState.problems.Delete(row.Number); !tenants.Exists(row) {
