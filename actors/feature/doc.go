@@ -77,8 +77,9 @@
 //   - For rows with a TTL, name their time field and the policy key: retention: WITH_ENTITY at:
 //     "connected_at" keep: "device_ttl". The kernel deletes expired rows.
 //   - Refer to users by member number. Erasure unlinks the number from the user.
-//   - Users see a table's purpose, the last element of its export path, and its field names.
-//     Translate them in internal/legal/words.
+//   - Users see a table's purpose, the last element of its export path, and the names of its fields
+//     and enum values. Translate each in your .proto file, unless internal/legal/words has it:
+//     option (label) = { text: "folders" ru: "папки" zh: "文件夹" };
 //   - Mark a field that reveals another user's decision with [(withheld) = true]. If the existence
 //     of a row reveals it, do not export the table.
 //   - Numbers are permanent. Take the next free block of 16 for events and of 8 for tables.
@@ -321,7 +322,6 @@
 // other files. Nearly every feature updates:
 //
 //	actors/pb/testdata/numbers.golden   its event and table numbers
-//	internal/legal/words/{ru,zh}.txt    translations of its tables, for data exports
 //	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
 //	test/features/polls_test.go         tests that a script cannot express
 //	docs/, CHANGELOG.md                 its guide, and a changelog entry

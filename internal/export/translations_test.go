@@ -55,7 +55,7 @@ func TestTranslations_AreComplete(t *testing.T) {
 		say := legal.Translator(language)
 		for english := range words {
 			if !strings.HasSuffix(english, "unspecified") && say(english) == english {
-				t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, english)
+				t.Errorf(`missing translation; add to the .proto file: option (label) = { text: %q %s: "…" };`, english, language)
 			}
 		}
 	}

@@ -141,18 +141,33 @@ func TitleOf(place string) string {
 
 // Translator returns a function that translates the server's user-facing text, and returns unknown text
 // unchanged. It reads words/<language>.txt, whose lines have the form "English = translation". The English
-// file maps table, field and enum names to display labels.
+// file maps table, field and enum names to display labels. Text that is not in the file is looked up in
+// the label options of the .proto files.
 func Translator(language string) func(string) string {
-	file, err := own.ReadFile("words/" + language + ".txt")
+	file, _ := own.ReadFile("words/" + language + ".txt") // An unknown language has no translations.
 	words := map[string]string{}
 	for line := range strings.Lines(string(file)) {
 		english, translated, _ := strings.Cut(strings.TrimSpace(line), " = ")
 		words[english] = translated
 	}
 	return func(english string) string {
-		if err != nil {
-			return english
-		}
-		return cmp.Or(words[english], english)
+		return cmp.Or(words[english], labels()[language][english], english)
 	}
+}
+
+// labels returns the translations that .proto files declare, by language and text. It runs on first use,
+// because a custom server's files may be registered after this package is initialized.
+var labels = sync.OnceValue(func() map[string]map[string]string {
+	all := map[string]map[string]string{"en": {}, "ru": {}, "zh": {}}
+	for _, l := range declaredLabels() {
+		all["en"][l.Text], all["ru"][l.Text], all["zh"][l.Text] = l.En, l.Ru, l.Zh
+	}
+	return all
+})
+
+func declaredLabels() (all []*pb.Label) {
+	for file := range protoregistry.GlobalFiles.RangeFiles {
+		all = append(all, proto.GetExtension(file.Options(), pb.E_Label).([]*pb.Label)...)
+	}
+	return all
 }

@@ -61,7 +61,16 @@ func TestDataInventory_PurposesAreTranslated(t *testing.T) {
 			}
 		}
 		for english := range maps.Keys(missing) {
-			t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, english)
+			t.Errorf(`missing translation; add to the .proto file: option (label) = { text: %q %s: "…" };`, english, language)
+		}
+	}
+}
+
+func TestLabels_DoNotConflict(t *testing.T) {
+	ru, zh := Translator("ru"), Translator("zh")
+	for _, l := range declaredLabels() {
+		if ru(l.Text) != l.Ru || zh(l.Text) != l.Zh {
+			t.Errorf("%q translates to %q and %q, want %q and %q; declare it only once", l.Text, ru(l.Text), zh(l.Text), l.Ru, l.Zh)
 		}
 	}
 }
