@@ -49,6 +49,7 @@ type Method struct {
 	kind          *KindRules                   // rules of the target entity
 	creates       bool
 	page          bool // the target is the page of the user in `to`
+	perUser       bool
 	numeric       bool // the reply has only numeric fields
 }
 
@@ -97,7 +98,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(), ExtraRoundTrips: op.GetExtraRoundTrips(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
-		creates:       op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
+		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
 
@@ -146,9 +147,9 @@ func newMethod(feature string, rpc protoreflect.MethodDescriptor, p Part, kinds 
 		return nil, fmt.Errorf("%s sets no_request_id, so its request must not have a request_id", name)
 	case !readOnly && !m.Internal && !retryable && !op.GetNoRequestId():
 		return nil, fmt.Errorf("%s: the request of a command needs a request_id", name)
-	case m.page && m.On != pb.Kind_CONVERSATION:
-		return nil, fmt.Errorf("%s: the page option requires on: CONVERSATION", name)
-	case m.On != pb.Kind_USER && m.to == nil && m.pair == nil && !m.creates && !m.page && !m.Internal:
+	case (m.page || m.perUser) && m.On != pb.Kind_CONVERSATION:
+		return nil, fmt.Errorf("%s: the per_user or page option requires on: CONVERSATION", name)
+	case m.On != pb.Kind_USER && m.to == nil && m.pair == nil && !m.creates && !m.page && !m.perUser && !m.Internal:
 		return nil, fmt.Errorf("%s: nothing in the request names the entity", name)
 	case m.to != nil && !m.takesText() && m.to.Kind() != protoreflect.Uint64Kind:
 		return nil, fmt.Errorf("%s: %s must be a uint64", name, m.to.Name())
@@ -249,6 +250,9 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 			return Ref{}, ErrInvalidUserID.With(m.pair.Name())
 		}
 		return Ref{t, m.On, secret.DirectNumber(t, c.Caller.User, other)}, nil
+	case m.perUser:
+		service, _, _ := strings.Cut(m.Name, ".")
+		return Ref{t, m.On, secret.number("per user", t, service, c.Caller.User)}, nil
 	case m.page:
 		owner := c.Caller.User
 		if m.to != nil {

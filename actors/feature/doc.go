@@ -41,8 +41,9 @@
 // Methods:
 //
 //   - A method runs on one entity. A USER method runs on the caller, unless `to` names another
-//     user. For a CONVERSATION, `to` names the field with its id, `creates` makes a new one, and
-//     `pair` selects the direct conversation of two users. Clients cannot call internal methods.
+//     user. For a CONVERSATION, `to` names the field with its id, `creates` makes a new one, `pair`
+//     selects the direct conversation of two users, and `per_user` gives each user one of their own.
+//     Clients cannot call internal methods.
 //   - A server key can call a method as any user. With as_tenant it can also call it as the tenant,
 //     which acts as an owner without a member number (see Messages.Send).
 //   - A command's request has a string request_id, which makes retries idempotent. Opt out with
