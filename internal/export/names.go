@@ -79,8 +79,8 @@ func (w *writer) loadTitle(id uint64) error {
 		if peer = dialog.GetPeer(); peer == "" {
 			now := entity.AskOptional[*pb.StateResponse](v, &pb.StateRequest{ConversationId: id}) // Fails if the user was never a member.
 			title, peer = now.GetInfo().GetName(), now.GetInfo().GetPageOf()
-			if now.GetInfo().GetType() == pb.Conversation_THREAD {
-				title = w.say("Comments on a post")
+			if label := "title of " + strings.ToLower(now.GetInfo().GetType().String()); w.say(label) != label {
+				title = w.say(label) // All conversations of this type have the same title.
 			} else if dialog == nil && now == nil {
 				title, _, _ = describe(v, id) // pager.about reports storage errors.
 			}

@@ -71,8 +71,8 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 			return nil, err
 		}
 	}
-	kind := conversation.Of(v).Type
-	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: kind != pb.Conversation_DIRECT && kind != pb.Conversation_GROUP}, nil
+	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v)
+	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: published}, nil
 }
 
 // find runs on the file's owner. It assumes that the caller's access has already been checked.
