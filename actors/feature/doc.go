@@ -243,6 +243,8 @@
 //
 // Access control:
 //
+//   - Start a USER method that only its user may call with user.RequireSelf. Events that it emits go
+//     to all of that user's devices. Keep text out of them, and let clients refetch (see folders).
 //   - conversation.RequireMember accepts current members. conversation.RequireReader also accepts
 //     former members, who may read the messages from their membership. Other callers get
 //     conversation.ErrNotFound.
@@ -270,6 +272,16 @@
 //   - Messages are pushed automatically, and search indexes their conversation.PlainText. For other
 //     notifications in a tribe or on a page, call conversation.Notify with a new PostNotice.Why,
 //     and add its text to push/notices.go.
+//
+// A new type of conversation (see saved):
+//
+//   - Add it to Conversation.Type. To create one, write conversation.Info and call
+//     conversation.AddMembers. Messages, files, sync, search, export and erasure then work. The Groups
+//     service rejects the type unless conversation.IsManaged lists it.
+//   - Pass MemberJoined to AddMembers. Any other event needs a case in the simulation's oracle.
+//   - A new account can reuse an erased user's ID. If the conversation's number is derived from that
+//     ID, set Conversation.begins to hide the earlier log.
+//   - For a fixed title in data exports, declare the label "title of TYPE".
 //
 // Consent and deletion:
 //
@@ -319,8 +331,8 @@
 //
 // # Step 6: Update the rest of the repository
 //
-// Expect changes outside your directory. Large features such as albums and rooms touched 20 to 28
-// other files. Nearly every feature updates:
+// A self-contained feature, such as folders, changes no server code outside its directory except [All].
+// Most features also update these tests and documents:
 //
 //	actors/pb/testdata/numbers.golden   its event and table numbers
 //	test/clients/transports_test.go     a row in `trials` for each method with a conversation_id
