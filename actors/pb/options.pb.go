@@ -518,8 +518,12 @@ type Op struct {
 	// The method may take 12 sequential round trips between stores instead of 6. It is meant for feeds and
 	// searches, which merge the pages of many entities.
 	ExtraRoundTrips bool `protobuf:"varint,22,opt,name=extra_round_trips,json=extraRoundTrips,proto3" json:"extra_round_trips,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The target is a CONVERSATION whose number is derived from the caller's user ID and the service's name,
+	// so each user has one per service. It may not exist yet, or may be left over from an erased account
+	// with the same ID.
+	PerUser       bool `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Op) Reset() {
@@ -702,6 +706,13 @@ func (x *Op) GetSearches() bool {
 func (x *Op) GetExtraRoundTrips() bool {
 	if x != nil {
 		return x.ExtraRoundTrips
+	}
+	return false
+}
+
+func (x *Op) GetPerUser() bool {
+	if x != nil {
+		return x.PerUser
 	}
 	return false
 }
@@ -964,6 +975,77 @@ func (x *Table) GetSince() uint32 {
 	return 0
 }
 
+// A Label translates text that users see in data exports and in the list of stored data. Labels apply to
+// all features, so each text can have only one.
+type Label struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose of a table, or a name in lowercase with spaces for underscores.
+	Text          string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	En            string `protobuf:"bytes,2,opt,name=en,proto3" json:"en,omitempty"` // Defaults to `text`.
+	Ru            string `protobuf:"bytes,3,opt,name=ru,proto3" json:"ru,omitempty"`
+	Zh            string `protobuf:"bytes,4,opt,name=zh,proto3" json:"zh,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Label) Reset() {
+	*x = Label{}
+	mi := &file_actors_pb_options_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Label) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Label) ProtoMessage() {}
+
+func (x *Label) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_pb_options_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Label.ProtoReflect.Descriptor instead.
+func (*Label) Descriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Label) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Label) GetEn() string {
+	if x != nil {
+		return x.En
+	}
+	return ""
+}
+
+func (x *Label) GetRu() string {
+	if x != nil {
+		return x.Ru
+	}
+	return ""
+}
+
+func (x *Label) GetZh() string {
+	if x != nil {
+		return x.Zh
+	}
+	return ""
+}
+
 var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 	{
 		ExtendedType:  (*descriptorpb.FileOptions)(nil),
@@ -971,6 +1053,14 @@ var file_actors_pb_options_proto_extTypes = []protoimpl.ExtensionInfo{
 		Field:         50020,
 		Name:          "kith.v1.hot",
 		Tag:           "varint,50020,opt,name=hot",
+		Filename:      "actors/pb/options.proto",
+	},
+	{
+		ExtendedType:  (*descriptorpb.FileOptions)(nil),
+		ExtensionType: ([]*Label)(nil),
+		Field:         50021,
+		Name:          "kith.v1.label",
+		Tag:           "bytes,50021,rep,name=label",
 		Filename:      "actors/pb/options.proto",
 	},
 	{
@@ -1046,20 +1136,22 @@ var (
 	//
 	// optional bool hot = 50020;
 	E_Hot = &file_actors_pb_options_proto_extTypes[0]
+	// repeated kith.v1.Label label = 50021;
+	E_Label = &file_actors_pb_options_proto_extTypes[1]
 )
 
 // Extension fields to descriptorpb.MethodOptions.
 var (
 	// optional kith.v1.Op op = 50001;
-	E_Op = &file_actors_pb_options_proto_extTypes[1]
+	E_Op = &file_actors_pb_options_proto_extTypes[2]
 )
 
 // Extension fields to descriptorpb.MessageOptions.
 var (
 	// optional kith.v1.EventType event = 50002;
-	E_Event = &file_actors_pb_options_proto_extTypes[2]
+	E_Event = &file_actors_pb_options_proto_extTypes[3]
 	// optional kith.v1.Table table = 50003;
-	E_Table = &file_actors_pb_options_proto_extTypes[3]
+	E_Table = &file_actors_pb_options_proto_extTypes[4]
 )
 
 // Extension fields to descriptorpb.FieldOptions.
@@ -1069,22 +1161,22 @@ var (
 	// each body in a single row.
 	//
 	// optional string joined = 50004;
-	E_Joined = &file_actors_pb_options_proto_extTypes[4]
+	E_Joined = &file_actors_pb_options_proto_extTypes[5]
 	// The field contains the seq of the event that last wrote the named fields. If a viewer may
 	// not read that event, all these fields are hidden from them.
 	//
 	// repeated string wrote = 50005;
-	E_Wrote = &file_actors_pb_options_proto_extTypes[5]
+	E_Wrote = &file_actors_pb_options_proto_extTypes[6]
 	// The field is omitted from data exports, because it reveals another user's decision or would help an
 	// account thief. Outside the user's own entity, a row with only withheld fields is omitted entirely.
 	//
 	// optional bool withheld = 50006;
-	E_Withheld = &file_actors_pb_options_proto_extTypes[6]
+	E_Withheld = &file_actors_pb_options_proto_extTypes[7]
 	// Required on every string and Content in the request of a public command, at any depth, unless the
 	// field's name ends in _id or _ids. On a message field, it applies to all unmarked text inside.
 	//
 	// optional kith.v1.TextField.Use user_text = 50007;
-	E_UserText = &file_actors_pb_options_proto_extTypes[7]
+	E_UserText = &file_actors_pb_options_proto_extTypes[8]
 )
 
 // Extension fields to descriptorpb.EnumValueOptions.
@@ -1093,14 +1185,14 @@ var (
 	// do not keep seeing the old state.
 	//
 	// optional bool ends = 50005;
-	E_Ends = &file_actors_pb_options_proto_extTypes[8]
+	E_Ends = &file_actors_pb_options_proto_extTypes[9]
 )
 
 var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xdd\x05\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf8\x05\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1124,7 +1216,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x0eusername_field\x18\x13 \x01(\tR\rusernameField\x12\x16\n" +
 	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
 	"\bsearches\x18\x15 \x01(\bR\bsearches\x12*\n" +
-	"\x11extra_round_trips\x18\x16 \x01(\bR\x0fextraRoundTrips\"e\n" +
+	"\x11extra_round_trips\x18\x16 \x01(\bR\x0fextraRoundTrips\x12\x19\n" +
+	"\bper_user\x18\x17 \x01(\bR\aperUser\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +
@@ -1190,7 +1283,12 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\vWITH_ENTITY\x10\x01\x12\x10\n" +
 	"\fWITH_MESSAGE\x10\x02\x12\x0e\n" +
 	"\n" +
-	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05*f\n" +
+	"FOR_A_TIME\x10\x03J\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"K\n" +
+	"\x05Label\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x0e\n" +
+	"\x02en\x18\x02 \x01(\tR\x02en\x12\x0e\n" +
+	"\x02ru\x18\x03 \x01(\tR\x02ru\x12\x0e\n" +
+	"\x02zh\x18\x04 \x01(\tR\x02zh*f\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04USER\x10\x01\x12\x10\n" +
@@ -1211,7 +1309,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
 	"\x06DELETE\x10\x01\x12\b\n" +
 	"\x04KEEP\x10\x03\"\x04\b\x02\x10\x02:0\n" +
-	"\x03hot\x12\x1c.google.protobuf.FileOptions\x18\xe4\x86\x03 \x01(\bR\x03hot:=\n" +
+	"\x03hot\x12\x1c.google.protobuf.FileOptions\x18\xe4\x86\x03 \x01(\bR\x03hot:D\n" +
+	"\x05label\x12\x1c.google.protobuf.FileOptions\x18\xe5\x86\x03 \x03(\v2\x0e.kith.v1.LabelR\x05label:=\n" +
 	"\x02op\x12\x1e.google.protobuf.MethodOptions\x18ц\x03 \x01(\v2\v.kith.v1.OpR\x02op:K\n" +
 	"\x05event\x12\x1f.google.protobuf.MessageOptions\x18҆\x03 \x01(\v2\x12.kith.v1.EventTypeR\x05event:G\n" +
 	"\x05table\x12\x1f.google.protobuf.MessageOptions\x18ӆ\x03 \x01(\v2\x0e.kith.v1.TableR\x05table:7\n" +
@@ -1234,7 +1333,7 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
@@ -1247,11 +1346,12 @@ var file_actors_pb_options_proto_goTypes = []any{
 	(*EventType)(nil),                     // 8: kith.v1.EventType
 	(*TextField)(nil),                     // 9: kith.v1.TextField
 	(*Table)(nil),                         // 10: kith.v1.Table
-	(*descriptorpb.FileOptions)(nil),      // 11: google.protobuf.FileOptions
-	(*descriptorpb.MethodOptions)(nil),    // 12: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 13: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 14: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 15: google.protobuf.EnumValueOptions
+	(*Label)(nil),                         // 11: kith.v1.Label
+	(*descriptorpb.FileOptions)(nil),      // 12: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 13: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 14: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 15: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 16: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
@@ -1261,23 +1361,25 @@ var file_actors_pb_options_proto_depIdxs = []int32{
 	5,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
 	6,  // 5: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
 	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	11, // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
-	12, // 8: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	13, // 9: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	13, // 10: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	14, // 11: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	14, // 12: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	14, // 13: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	14, // 14: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
-	15, // 15: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	7,  // 16: kith.v1.op:type_name -> kith.v1.Op
-	8,  // 17: kith.v1.event:type_name -> kith.v1.EventType
-	10, // 18: kith.v1.table:type_name -> kith.v1.Table
-	4,  // 19: kith.v1.user_text:type_name -> kith.v1.TextField.Use
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	16, // [16:20] is the sub-list for extension type_name
-	7,  // [7:16] is the sub-list for extension extendee
+	12, // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	12, // 8: kith.v1.label:extendee -> google.protobuf.FileOptions
+	13, // 9: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	14, // 10: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	14, // 11: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	15, // 12: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	15, // 13: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	15, // 14: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	15, // 15: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
+	16, // 16: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	11, // 17: kith.v1.label:type_name -> kith.v1.Label
+	7,  // 18: kith.v1.op:type_name -> kith.v1.Op
+	8,  // 19: kith.v1.event:type_name -> kith.v1.EventType
+	10, // 20: kith.v1.table:type_name -> kith.v1.Table
+	4,  // 21: kith.v1.user_text:type_name -> kith.v1.TextField.Use
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	17, // [17:22] is the sub-list for extension type_name
+	7,  // [7:17] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
 }
 
@@ -1292,8 +1394,8 @@ func file_actors_pb_options_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   4,
-			NumExtensions: 9,
+			NumMessages:   5,
+			NumExtensions: 10,
 			NumServices:   0,
 		},
 		GoTypes:           file_actors_pb_options_proto_goTypes,

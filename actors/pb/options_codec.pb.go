@@ -26,3 +26,9 @@ func (m *Table) MarshalVT() ([]byte, error)                   { return ProtoMars
 func (m *Table) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *Table) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Table) CloneVT() *Table                              { return ProtoClone(m).(*Table) }
+
+func (m *Label) SizeVT() int                                  { return ProtoSize(m) }
+func (m *Label) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *Label) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *Label) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *Label) CloneVT() *Label                              { return ProtoClone(m).(*Label) }
