@@ -281,7 +281,8 @@
 //   - Pass MemberJoined to AddMembers. Any other event needs a case in the simulation's oracle.
 //   - A new account can reuse an erased user's ID. If the conversation's number is derived from that
 //     ID, set Conversation.begins to hide the earlier log.
-//   - For a fixed title in data exports, declare the label "title of TYPE".
+//   - Declare a label for the type's name. For a fixed title in data exports, also declare "title of
+//     TYPE".
 //
 // Consent and deletion:
 //
