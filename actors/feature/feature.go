@@ -21,6 +21,7 @@ import (
 	"kith/actors/feature/encounters"
 	"kith/actors/feature/feed"
 	"kith/actors/feature/files"
+	"kith/actors/feature/folders"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
@@ -45,6 +46,7 @@ import (
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
 	"kith/actors/feature/rooms"
+	"kith/actors/feature/saved"
 	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
 	"kith/actors/feature/tenants"
@@ -68,7 +70,9 @@ var All = []entity.Feature{
 	terms.Feature,
 	guardians.Feature,
 	dialogs.Feature,
+	folders.Feature,
 	directs.Feature,
+	saved.Feature,
 	groups.Feature,
 	channels.Feature,
 	pages.Feature,

@@ -360,6 +360,7 @@ const (
 	Conversation_TRIBE            Conversation_Type = 5 // A community whose messages are posts.
 	Conversation_THREAD           Conversation_Type = 6 // The comments on a post.
 	Conversation_ROOM             Conversation_Type = 7 // A live chat whose messages are not stored.
+	Conversation_SAVED            Conversation_Type = 8 // A user's saved messages. That user is the only member.
 )
 
 // Enum value maps for Conversation_Type.
@@ -373,6 +374,7 @@ var (
 		5: "TRIBE",
 		6: "THREAD",
 		7: "ROOM",
+		8: "SAVED",
 	}
 	Conversation_Type_value = map[string]int32{
 		"TYPE_UNSPECIFIED": 0,
@@ -383,6 +385,7 @@ var (
 		"TRIBE":            5,
 		"THREAD":           6,
 		"ROOM":             7,
+		"SAVED":            8,
 	}
 )
 
@@ -1205,7 +1208,7 @@ type Conversation struct {
 	Discreet    uint32   `protobuf:"varint,18,opt,name=discreet,proto3" json:"discreet,omitempty"`          // How many current and former members have discreet mode on.
 	Erased      uint32   `protobuf:"varint,19,opt,name=erased,proto3" json:"erased,omitempty"`              // Number of current and former members who were erased.
 	PageOf      string   `protobuf:"bytes,20,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // For a page, the owner's user ID.
-	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // For a page, the first seq of the current owner. Earlier events belong to an erased owner.
+	Begins      uint64   `protobuf:"varint,21,opt,name=begins,proto3" json:"begins,omitempty"`              // For a page or saved messages, the first seq of the current user. Earlier events belong to an erased user.
 	// In a direct conversation, the number of the member who was contacted and has not replied yet, or 0.
 	// The two users are not acquainted until that member replies.
 	Silent            uint32                  `protobuf:"varint,22,opt,name=silent,proto3" json:"silent,omitempty"`
@@ -1906,7 +1909,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe5\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf0\n" +
 	"\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
@@ -1951,7 +1954,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
 	"moderators\x18! \x03(\rR\n" +
 	"moderators\x12\x1c\n" +
-	"\tassistant\x18\" \x01(\tR\tassistant\"k\n" +
+	"\tassistant\x18\" \x01(\tR\tassistant\"v\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -1962,7 +1965,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x05TRIBE\x10\x05\x12\n" +
 	"\n" +
 	"\x06THREAD\x10\x06\x12\b\n" +
-	"\x04ROOM\x10\a\"L\n" +
+	"\x04ROOM\x10\a\x12\t\n" +
+	"\x05SAVED\x10\b\"L\n" +
 	"\n" +
 	"Visibility\x12\x1a\n" +
 	"\x16VISIBILITY_UNSPECIFIED\x10\x00\x12\n" +

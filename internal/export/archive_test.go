@@ -112,6 +112,24 @@ func (s *testServer) write(who, language string, to io.Writer, allowed func() er
 	}}.Write(to)
 }
 
+func TestExport_IncludesSavedMessagesAndFolders(t *testing.T) {
+	s := newTestServer(t)
+	saved := do[*pb.OpenSavedMessagesResponse](s, "ann", "SavedMessages.Open", &pb.OpenSavedMessagesRequest{}).ConversationId
+	s.say("ann", saved, "buy milk")
+	do[*pb.CreateFolderResponse](s, "ann", "Folders.Create", &pb.CreateFolderRequest{Name: "Errands", Rules: &pb.FolderRules{ExcludeRead: true}})
+	files := s.exportFor("ann", "ru")
+	for name, texts := range map[string][]string{
+		fmt.Sprintf("chats/%d/1.html", saved): {"Избранное", "buy milk"},
+		"you/1.html":                          {"Папки", "Errands", "прочитанные"},
+	} {
+		for _, want := range texts {
+			if !strings.Contains(files[name], want) {
+				t.Errorf("%s does not contain %q:\n%s", name, want, files[name])
+			}
+		}
+	}
+}
+
 // hostile are texts that would do harm if a page or a path contained them as they are.
 var hostile = []string{
 	`<script>alert(1)</script>`, `"><img src=x onerror=alert(1)>`, `' onmouseover='alert(1)`, `</title></style><iframe src=//evil.example>`,

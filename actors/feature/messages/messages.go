@@ -214,6 +214,7 @@ func milliseconds(window time.Duration) int64 {
 // checkEditWindow returns an error if editing is disabled or message is too old to edit.
 func checkEditWindow(tx *entity.Tx, message *entity.Event, window time.Duration) error {
 	switch {
+	case conversation.Of(tx).Type == pb.Conversation_SAVED: // The window protects other readers, and notes have none.
 	case window == 0:
 		return errEditDisabled
 	case olderThan(tx, message, window):

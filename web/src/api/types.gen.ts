@@ -677,6 +677,27 @@ export interface Methods {
   /** Openable reports whether the caller can still open a view-once image, without opening it. */
   'Files.Openable': [OpenableRequest, OpenableResponse];
   /**
+   * Create adds a folder after the caller's other folders. It fails with `too_many_folders` beyond
+   * `max_folders`.
+   */
+  'Folders.Create': [CreateFolderRequest, CreateFolderResponse];
+  /**
+   * Update replaces a folder's name and rules. The last write wins. It fails with `folder_not_found` if
+   * the folder was deleted.
+   */
+  'Folders.Update': [UpdateFolderRequest, UpdateFolderResponse];
+  /**
+   * ChangeChats includes or excludes individual chats. Unlike Update, it preserves changes that other
+   * devices have made to the folder.
+   */
+  'Folders.ChangeChats': [ChangeFolderChatsRequest, ChangeFolderChatsResponse];
+  /** Move changes a folder's position, shifting the folders in between. */
+  'Folders.Move': [MoveFolderRequest, MoveFolderResponse];
+  /** Delete deletes a folder, but not its chats. It succeeds even if the folder does not exist. */
+  'Folders.Delete': [DeleteFolderRequest, DeleteFolderResponse];
+  /** List returns all of the caller's folders in display order. */
+  'Folders.List': [ListFoldersRequest, ListFoldersResponse];
+  /**
    * Rules returns how a user handles friend requests, and any questions that the sender must answer. Any
    * user may call it, typically before SendRequest.
    */
@@ -1359,6 +1380,12 @@ export interface Methods {
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
+   * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
+   * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
+   * to notes.
+   */
+  'SavedMessages.Open': [OpenSavedMessagesRequest, OpenSavedMessagesResponse];
+  /**
    * Messages searches the messages, posts and comments in all of the caller's chats, newest first.
    * Matching comments are listed directly before their post. It fails with `search_query_required` if the
    * filter has no words, author or kind.
@@ -1713,6 +1740,7 @@ export type Query =
   | 'Files.List'
   | 'Files.Shared'
   | 'Files.Openable'
+  | 'Folders.List'
   | 'Friends.Rules'
   | 'Friends.List'
   | 'Friends.Requests'
@@ -1840,6 +1868,7 @@ export interface Events {
   EncountersChanged: EncountersChanged;
   FileQuarantined: FileQuarantined;
   ObjectDiscarded: ObjectDiscarded;
+  FoldersChanged: FoldersChanged;
   FriendChanged: FriendChanged;
   FriendRulesChanged: FriendRulesChanged;
   FriendTagged: FriendTagged;
@@ -2098,7 +2127,9 @@ export type ConversationType =
   /** The comments on a post. */
   | 'THREAD'
   /** A live chat whose messages are not stored. */
-  | 'ROOM';
+  | 'ROOM'
+  /** A user's saved messages. That user is the only member. */
+  | 'SAVED';
 
 /** Visibility controls what non-members can see of a tribe. */
 export type ConversationVisibility =
@@ -5751,6 +5782,104 @@ export type OwnFileState =
   /** The scanner rejected the file, and its content was deleted. */
   | 'REFUSED';
 
+/** A ChatFolder is a named filter for the chat list. */
+export interface ChatFolder {
+  /** Unique for the user, and never reused. */
+  folder_id?: number;
+  name?: string;
+  rules?: FolderRules;
+}
+
+export type FolderRulesChatType =
+  | 'CHAT_TYPE_UNSPECIFIED'
+  /** Direct chats with the user's contacts, and saved messages. */
+  | 'CONTACTS'
+  /** Direct chats with other people. */
+  | 'NON_CONTACTS'
+  | 'GROUPS'
+  /** Channels and pages. */
+  | 'CHANNELS'
+  /** Direct chats with assistants. */
+  | 'ASSISTANTS';
+
+/**
+ * FolderRules selects a folder's chats. A chat is in the folder if it is in `included_ids`, or if it has
+ * one of the `chat_types` and no exclusion applies. Hidden chats and message requests are in no folder.
+ */
+export interface FolderRules {
+  chat_types?: FolderRulesChatType[];
+  /** Up to 100 conversation IDs from the user's chat list. Chats that the user has left are removed. */
+  included_ids?: number[];
+  /** Like `included_ids`. A chat cannot be in both lists. */
+  excluded_ids?: number[];
+  exclude_muted?: boolean;
+  /** Exclude chats that have neither unread messages nor an unread mark. */
+  exclude_read?: boolean;
+  exclude_archived?: boolean;
+}
+
+export interface CreateFolderRequest {
+  request_id?: string;
+  /** 1 to 32 characters. */
+  name?: string;
+  rules?: FolderRules;
+}
+
+export interface CreateFolderResponse {
+  folder_id?: number;
+}
+
+export interface UpdateFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** 1 to 32 characters. */
+  name?: string;
+  rules?: FolderRules;
+}
+
+export type UpdateFolderResponse = Record<string, never>;
+
+export interface ChangeFolderChatsRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** Chats to add to the included list and remove from the excluded list. */
+  included_ids?: number[];
+  /** Chats to add to the excluded list and remove from the included list. */
+  excluded_ids?: number[];
+}
+
+export type ChangeFolderChatsResponse = Record<string, never>;
+
+export interface MoveFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+  /** The new 1-based position. A position past the end moves the folder to the end. */
+  position?: number;
+}
+
+export type MoveFolderResponse = Record<string, never>;
+
+export interface DeleteFolderRequest {
+  request_id?: string;
+  folder_id?: number;
+}
+
+export type DeleteFolderResponse = Record<string, never>;
+
+export type ListFoldersRequest = Record<string, never>;
+
+export interface ListFoldersResponse {
+  folders?: ChatFolder[];
+  /** The number of folders that the caller can have. */
+  max_folders?: number;
+}
+
+/**
+ * FoldersChanged is sent to a user's devices when a folder is created, changed, moved or deleted. Call
+ * Folders.List for the new state.
+ */
+export type FoldersChanged = Record<string, never>;
+
 export interface FriendRulesRequest {
   user_id: string;
 }
@@ -8169,6 +8298,15 @@ export interface RoomStatus {
 export interface RoomAttribute {
   key?: string;
   value?: string;
+}
+
+export interface OpenSavedMessagesRequest {
+  request_id?: string;
+}
+
+export interface OpenSavedMessagesResponse {
+  /** The same for every call and device. */
+  conversation_id?: number;
 }
 
 export type SearchFilterKind =
