@@ -21,6 +21,7 @@ import './feed.test.mjs';
 import './assistant.test.mjs';
 import './messaging.test.mjs';
 import './drafts.test.mjs';
+import './folders.test.mjs';
 import './groups.test.mjs';
 import './roles.test.mjs';
 import './search.test.mjs';

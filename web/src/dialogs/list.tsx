@@ -2,10 +2,12 @@
 
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { hasPosts, isMuted, type Dialog, type Folder } from '../store/dialog.ts';
+import type { ChatFolder } from '../api/types.gen.ts';
+import { hasPosts, isMuted, isSaved, isUnread, type Dialog, type Folder } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
+import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
 import { invitations } from '../groups/invitations.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
@@ -25,7 +27,8 @@ import { typingIn } from './typing.ts';
 /** whose returns the peer of a direct chat or the owner of a page. */
 export const whose = (d: Dialog) => d.peer || d.info?.page_of;
 
-export const titleOf = (d: Dialog) => (whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed);
+export const titleOf = (d: Dialog) =>
+  isSaved(d) ? t.savedMessages : whose(d) ? nameOf(person(whose(d)!)) : d.info?.name || t.unnamed;
 
 /**
  * authorOf returns the name to show as a message's author. Without an author ID, it returns the channel's
@@ -36,7 +39,7 @@ export const authorOf = (d: Dialog, { by = '', body }: { by?: string; body: { sy
 
 const kinds = {
   all: () => true,
-  unread: (d: Dialog) => Boolean(d.state?.unread || d.settings?.unread_mark),
+  unread: isUnread,
   people: (d: Dialog) => Boolean(d.peer),
   groups: (d: Dialog) => d.info?.type === 'GROUP',
   channels: hasPosts,
@@ -44,7 +47,7 @@ const kinds = {
 type Kind = keyof typeof kinds;
 
 export function Chats() {
-  const kind = useSignal<Kind>('all');
+  const tab = useSignal<Kind | number>('all'); // A built-in filter or a folder ID.
   const chosen = useSignal<Extract<Folder, 'chats' | 'archive' | 'requests'>>('chats');
   const sizes = {
     chats: chats.value.length,
@@ -52,10 +55,16 @@ export function Chats() {
     requests: requests.value.length + invitations.value.length,
   };
   const place = sizes[chosen.value] ? chosen.value : 'chats'; // Leave a folder when it becomes empty.
+  const folders = (place === 'chats' && folderList.value.folders) || [];
+  const folder = folders.find((f) => f.folder_id === tab.value);
+  const tabs: Kind[] = folders.length ? ['all'] : (Object.keys(kinds) as Kind[]); // Folders replace the built-in filters.
+  const kind = tabs.find((k) => k === tab.value) ?? 'all';
   const shown = showsResults.value
     ? named()
-    : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind.value]);
-  const toArchive = place === 'chats' && !showsResults.value && kind.value === 'all' && sizes.archive > 0;
+    : folder
+      ? chatsIn(folder)
+      : { chats: chats.value, archive: archived.value, requests: requests.value }[place].filter(kinds[kind]);
+  const toArchive = place === 'chats' && !showsResults.value && !folder && kind === 'all' && sizes.archive > 0;
   return (
     <section class="side" aria-label={t.chats}>
       <header class="bar">
@@ -79,6 +88,9 @@ export function Chats() {
             }}
           />
         )}
+        <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
+          <Icon name="folder" />
+        </button>
         <button class="icon" aria-label={t.newChat} onClick={() => void begin()}>
           <Icon name="write" />
         </button>
@@ -87,16 +99,26 @@ export function Chats() {
       {searching.value && <Lazy load={() => import('../search/filters.tsx')} what="SearchFilters" quiet />}
       {place !== 'requests' && !showsResults.value && (
         <div class="tabs" role="group" aria-label={t.whichChats}>
-          {(Object.keys(kinds) as Kind[]).map((k) => (
+          {tabs.map((k) => (
             <button
               key={k}
-              aria-pressed={kind.value === k}
+              aria-pressed={!folder && kind === k}
               onClick={() => {
-                kind.value = k;
+                tab.value = k;
               }}
             >
               {t.kinds[k]}
             </button>
+          ))}
+          {folders.map((f) => (
+            <FolderTab
+              key={f.folder_id}
+              folder={f}
+              selected={f === folder}
+              select={() => {
+                tab.value = f.folder_id!;
+              }}
+            />
           ))}
         </div>
       )}
@@ -139,6 +161,22 @@ export function Chats() {
         <EmptyList some={sizes.chats + sizes.archive > 0} />
       )}
     </section>
+  );
+}
+
+/** FolderTab shows a folder's number of unread chats. The badge is gray if all of them are muted. */
+function FolderTab({ folder, selected, select }: { folder: ChatFolder; selected: boolean; select: () => void }) {
+  const unread = chatsIn(folder).filter(isUnread);
+  return (
+    <button class="cut" aria-pressed={selected} onClick={select}>
+      {folder.name}
+      {unread.length > 0 && (
+        <span class={`badge${unread.every((d) => isMuted(d)) ? ' quiet' : ''}`}>
+          {formatNumber(unread.length)}
+          <span class="sr"> {t.unreadWord}</span>
+        </span>
+      )}
+    </button>
   );
 }
 
@@ -332,7 +370,7 @@ function PreviewLine({ dialog: d, last, here }: { dialog: Dialog; last?: Message
         </>
       ) : last ? (
         <>
-          {by && <b>{by}: </b>}
+          {by && !isSaved(d) && <b>{by}: </b>}
           {previewText(last.body)}
         </>
       ) : (

@@ -1,7 +1,9 @@
 // The context menu of a chat list row.
 
 import { openMissed } from '../catchup/entry.ts';
-import { isAssistant, isMuted, type Dialog } from '../store/dialog.ts';
+import { canBeInFolder } from '../folders/rules.ts';
+import { loadFolderSheets } from '../folders/state.ts';
+import { isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, chats, person } from '../store/state.ts';
 import { openMenu } from '../ui/menu.tsx';
@@ -32,9 +34,8 @@ export function markUnread(d: Dialog, unread: boolean) {
 
 export function chatMenu(event: Event, d: Dialog) {
   const conversation_id = d.conversation_id!;
-  const { pinned = 0, archived = false, unread_mark = false } = d.settings ?? {};
+  const { pinned = 0, archived = false } = d.settings ?? {};
   const pins = chats.value.filter((c) => c.settings?.pinned).length;
-  const new_ = Boolean(d.state?.unread) || unread_mark;
   openMenu(event, t.whatToDo, [
     {
       icon: 'pin',
@@ -46,8 +47,8 @@ export function chatMenu(event: Event, d: Dialog) {
     },
     isMuted(d)
       ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
-      : { icon: 'quiet', name: t.mute, act: () => mute(d, forever) },
-    new_
+      : !isSaved(d) && { icon: 'quiet', name: t.mute, act: () => mute(d, forever) },
+    isUnread(d)
       ? {
           icon: 'read',
           name: t.markRead,
@@ -62,7 +63,12 @@ export function chatMenu(event: Event, d: Dialog) {
           },
         }
       : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
-    { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
+    canBeInFolder(d) && {
+      icon: 'folder',
+      name: t.addToFolder,
+      act: async () => (await loadFolderSheets()).showAddToFolder(d),
+    },
+    !isSaved(d) && { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
     {
       icon: 'box',
       name: archived ? t.unarchive : t.toArchive,

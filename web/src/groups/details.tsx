@@ -15,7 +15,7 @@ import { FollowerSettings } from '../people/followers.tsx';
 import { PersonActions } from '../people/actions.tsx';
 import { MuteSettings } from '../push/mute.tsx';
 import { toChat } from '../route.ts';
-import { moderates, type Dialog } from '../store/dialog.ts';
+import { moderates, isSaved, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { me, person } from '../store/state.ts';
 import { trackConversation } from '../store/sync.ts';
@@ -48,6 +48,8 @@ export function Details({ dialog: d }: { dialog: Dialog }) {
         <div class="page about" key={conversation}>
           {d.peer ? (
             <Person dialog={d} peer={d.peer} />
+          ) : isSaved(d) ? (
+            <Saved dialog={d} />
           ) : d.info?.page_of ? (
             <Page dialog={d} of={d.info.page_of} />
           ) : (
@@ -77,6 +79,23 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
           {!person(peer).gone && <PersonActions id={peer} />}
         </Rows>
         <CommonGroups user={peer} />
+      </div>
+    </>
+  );
+}
+
+function Saved({ dialog: d }: { dialog: Dialog }) {
+  return (
+    <>
+      <aside class="seen">
+        <div class="card">
+          <GroupHeader dialog={d} />
+        </div>
+      </aside>
+      <div class="sheet">
+        <Rows>
+          <Files dialog={d} />
+        </Rows>
       </div>
     </>
   );

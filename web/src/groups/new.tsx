@@ -1,8 +1,8 @@
 // The "New chat" flow. The user selects people, then opens a direct chat or creates a group or channel.
 
 import { useSignal, type Signal } from '@preact/signals';
-import { connected, type ApiError } from '../api/socket.ts';
-import { openDirect } from '../dialogs/direct.ts';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { openDirect, openSoon } from '../dialogs/direct.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -56,6 +56,11 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
         )}
       </PeoplePicker>
       <footer class="ends">
+        {!chosen.value.length && (
+          <button class="button" onClick={leave(() => void openSoon(call('SavedMessages.Open', {})))}>
+            {t.savedMessages}
+          </button>
+        )}
         {!chosen.value.length && (
           <button class="button" onClick={async () => openSheet((await import('../rooms/new.tsx')).NewRoom)}>
             {t.room}

@@ -39,6 +39,10 @@ export const en = {
   endSearch: 'Close search',
   whichChats: 'Filter chats',
   kinds: { all: 'All', unread: 'Unread', people: 'People', groups: 'Groups', channels: 'Channels' },
+  folders: 'Folders',
+  addToFolder: 'Add to folder',
+  savedMessages: 'Saved Messages',
+  saveMessage: 'Save',
   noChats: 'No chats yet',
   noChatsYet: 'Message someone by username or create a group.',
   marks: { ASSISTANT: 'assistant', VERIFIED: 'verified', STAFF: 'staff', SCAM: 'scam', FAKE: 'fake' },
@@ -166,7 +170,6 @@ export const en = {
 
   // Message selection
   select: 'Select',
-  chosen: plural('en', { one: '# selected', other: '# selected' }),
   delete: 'Delete',
   translate: 'Translate',
   transcribe: 'Transcribe',

@@ -38,6 +38,10 @@ export const ru: Text = {
   endSearch: 'Закрыть поиск',
   whichChats: 'Фильтр чатов',
   kinds: { all: 'Все', unread: 'Новые', people: 'Люди', groups: 'Группы', channels: 'Каналы' },
+  folders: 'Папки',
+  addToFolder: 'Добавить в папку',
+  savedMessages: 'Избранное',
+  saveMessage: 'В избранное',
   noChats: 'Пока нет чатов',
   noChatsYet: 'Напишите кому-нибудь по имени пользователя или создайте группу.',
   marks: {
@@ -155,7 +159,6 @@ export const ru: Text = {
   emoji: 'Эмодзи',
   moreEmoji: 'Другие эмодзи',
   select: 'Выбрать',
-  chosen: forms('Выбрано: #', 'Выбрано: #', 'Выбрано: #'),
   delete: 'Удалить',
   translate: 'Перевести',
   transcribe: 'Расшифровать',

@@ -1,6 +1,6 @@
 // The message context menu and its permission checks.
 
-import { moderates, rank, type Dialog } from '../store/dialog.ts';
+import { isSaved, moderates, rank, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
@@ -52,13 +52,21 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     !kept &&
       forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
+    !kept &&
+      !isSaved(d) &&
+      forwardable(message) && {
+        icon: 'bookmark',
+        name: t.saveMessage,
+        act: async () => (await import('./saved.ts')).saveMessage(conversation, seq),
+      },
     (text || voice) &&
       isTranslatable(d, message.body) && {
         icon: 'globe',
         name: isRequested(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate,
         act: async () => (await loadTranslationView()).toggle(`${conversation}/${seq}`, voice),
       },
-    editable(message) && d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
+    editable(d, message) &&
+      d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
     may(d, 'pin') && {
       icon: 'pin',
       name: pinned ? t.unpin : t.pin,
@@ -107,7 +115,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
             seq,
           }),
       },
-    { icon: 'bin', name: t.deleteForMe, act: () => remove(conversation, [seq]) },
+    { icon: 'bin', name: isSaved(d) ? t.delete : t.deleteForMe, act: () => remove(conversation, [seq]) },
     revocable(d, message) && {
       icon: 'bin',
       name: t.deleteForAll,

@@ -5,7 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { isSaved, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { applyEvent, find, isMessage, lastSeq, type Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
@@ -72,12 +72,12 @@ export function replyTo(conversation: number, message: Message) {
 }
 
 /** editable reports whether the user can edit a message. */
-export const editable = ({ by, body, at }: Message) =>
+export const editable = (d: Dialog, { by, body, at }: Message) =>
   by === me.value &&
   (Boolean(body.content?.text) || takesCaption(body.content)) &&
   !body.forwarded &&
   !isPoll(body) &&
-  stillEditable(at);
+  (isSaved(d) || stillEditable(at));
 
 /** edit loads a message into the composer for editing. */
 export function edit(conversation: number, message: Message) {
@@ -157,7 +157,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
       e.stopPropagation();
       stop();
     } else if (e.key === 'ArrowUp' && !e.altKey && !text) {
-      const last = log(conversation).value.rows.findLast((r): r is Message => isMessage(r) && editable(r));
+      const last = log(conversation).value.rows.findLast((r): r is Message => isMessage(r) && editable(d, r));
       if (last) {
         e.preventDefault();
         edit(conversation, last);

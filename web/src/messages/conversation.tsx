@@ -21,7 +21,6 @@ import { isRequested, isTranslatable, loadTranslationView } from '../translate/s
 import { may } from './actions.tsx';
 import { useAutoDelete } from './autodelete.ts';
 import { selectedIn } from './selection.ts';
-import { SelectionBar } from './selection-bar.tsx';
 import { Composer } from './composer.tsx';
 import { History } from './history.tsx';
 import { fetchScheduled, countScheduled, scheduledIn } from './schedule.ts';
@@ -94,7 +93,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       <TypingIndicator dialog={d} />
       {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}
       {chosen ? (
-        <SelectionBar dialog={d} messages={chosen} />
+        <Lazy load={() => import('./selection-bar.tsx')} what="SelectionBar" props={{ dialog: d, messages: chosen }} />
       ) : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (

@@ -1,6 +1,7 @@
 // The sheet for forwarding messages to one or more chats.
 
 import { useSignal } from '@preact/signals';
+import { isSaved, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -12,6 +13,7 @@ import { navigate, toChat } from '../route.ts';
 import { t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
 import { may } from './actions.tsx';
+import { savedDialog, withSavedChat } from './saved.ts';
 import { clearSelection } from './selection.ts';
 
 export function Forward({ conversation, seqs }: { conversation: number; seqs: number[] }) {
@@ -24,7 +26,7 @@ export function Forward({ conversation, seqs }: { conversation: number; seqs: nu
   return <ChatPicker title={t.forwardTo(seqs.length)} action={t.forward} done={forward} />;
 }
 
-/** ChatPicker is a multi-select list of the chats that the user can send to. */
+/** ChatPicker is a multi-select list of the chats that the user can send to, with saved messages first. */
 export function ChatPicker({
   title,
   action,
@@ -34,10 +36,33 @@ export function ChatPicker({
   action: string;
   done: (ids: readonly number[]) => void;
 }) {
+  const others = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && !isSaved(d));
+  const saved = savedDialog();
+  const picked = (ids: readonly number[]) => {
+    closeSheet();
+    if (ids.includes(0)) void withSavedChat((created) => done([...new Set(ids.map((id) => id || created))]));
+    else done(ids);
+  };
+  return (
+    <Sheet title={title}>
+      <ChatChecklist among={[saved, ...others]} action={action} done={picked} />
+    </Sheet>
+  );
+}
+
+interface ChatChecklistProps {
+  among: Dialog[];
+  initial?: readonly number[]; // An existing selection. If it is set, the user can also select nothing.
+  action: string;
+  done: (ids: readonly number[]) => void;
+}
+
+/** ChatChecklist is a searchable form for selecting chats. */
+export function ChatChecklist({ among, initial, action, done }: ChatChecklistProps) {
   const sought = useSignal('');
-  const to = useSignal<readonly number[]>([]);
+  const to = useSignal(initial ?? []);
   const words = wordsOf(sought.value);
-  const shown = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && hasAll(titleOf(d), words));
+  const shown = among.filter((d) => hasAll(titleOf(d), words));
   const toggle = (id: number) => {
     to.value = to.value.includes(id) ? to.value.filter((n) => n !== id) : [...to.value, id];
   };
@@ -50,54 +75,51 @@ export function ChatPicker({
   };
   const submit = (e: Event) => {
     e.preventDefault();
-    closeSheet();
     done(to.value);
   };
   return (
-    <Sheet title={title}>
-      <form class="form fixed" onSubmit={submit}>
-        <label class="field">
-          <Icon name="search" small />
-          <input
-            type="search"
-            autofocus
-            placeholder={t.search}
-            aria-label={t.searchChats}
-            value={sought.value}
-            onInput={(e) => {
-              sought.value = e.currentTarget.value;
-            }}
-            onKeyDown={keys}
-          />
-        </label>
-        <ul class="rows people scroll" {...rovingTabIndex}>
-          {shown.map((d) => (
-            <li key={d.conversation_id}>
-              <label>
-                <ChatAvatar dialog={d} size={36} />
-                <b class="grow cut" dir="auto">
-                  {titleOf(d)}
-                </b>
-                <input
-                  type="checkbox"
-                  class="sr"
-                  data-item
-                  tabIndex={-1}
-                  checked={to.value.includes(d.conversation_id!)}
-                  onChange={() => toggle(d.conversation_id!)}
-                />
-                <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
-              </label>
-            </li>
-          ))}
-        </ul>
-        {!shown.length && <p class="soft">{t.nothingFound}</p>}
-        <footer class="ends">
-          <button class="button main" disabled={!to.value.length}>
-            {action}
-          </button>
-        </footer>
-      </form>
-    </Sheet>
+    <form class="form fixed" onSubmit={submit}>
+      <label class="field">
+        <Icon name="search" small />
+        <input
+          type="search"
+          autofocus
+          placeholder={t.search}
+          aria-label={t.searchChats}
+          value={sought.value}
+          onInput={(e) => {
+            sought.value = e.currentTarget.value;
+          }}
+          onKeyDown={keys}
+        />
+      </label>
+      <ul class="rows people scroll" {...rovingTabIndex}>
+        {shown.map((d) => (
+          <li key={d.conversation_id}>
+            <label>
+              <ChatAvatar dialog={d} size={36} />
+              <b class="grow cut" dir="auto">
+                {titleOf(d)}
+              </b>
+              <input
+                type="checkbox"
+                class="sr"
+                data-item
+                tabIndex={-1}
+                checked={to.value.includes(d.conversation_id!)}
+                onChange={() => toggle(d.conversation_id!)}
+              />
+              <i class="tick many">{to.value.includes(d.conversation_id!) && <Icon name="check" small />}</i>
+            </label>
+          </li>
+        ))}
+      </ul>
+      {!shown.length && <p class="soft">{t.nothingFound}</p>}
+      <footer class="ends">
+        <button class="button main" disabled={!to.value.length && !initial}>
+          {action}
+        </button>
+      </footer>
+    </form>
   );
 }

@@ -3,7 +3,7 @@
 
 import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '../api/types.gen.ts';
-import { moderates, type Dialog } from '../store/dialog.ts';
+import { isSaved, moderates, type Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
 import { me } from '../store/state.ts';
@@ -45,6 +45,7 @@ export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
 /** revocable reports whether the user can delete a message for everyone. */
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
+  if (isSaved(d)) return false;
   if (d.peer)
     return (
       d.side !== 'ASKED' &&

@@ -9,7 +9,7 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
-import { t } from '../i18n/index.ts';
+import { t } from '../i18n/all.ts';
 import { remove } from './actions.tsx';
 import { clearSelection } from './selection.ts';
 import { forwardable, openForward } from './forward.ts';

@@ -2,6 +2,7 @@
 
 import { Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
+import './shortcuts.css';
 
 const mac = /Mac|iPhone|iPad/.test(navigator.userAgent);
 

@@ -78,13 +78,19 @@ export const folderOf = (d: Dialog): Folder =>
             : 'chats';
 
 /** dialogsIn returns a folder's dialogs, pinned first and then by latest message. */
-export function dialogsIn(dialogs: Iterable<Dialog>, where: Folder): Dialog[] {
+export const dialogsIn = (dialogs: Iterable<Dialog>, where: Folder): Dialog[] =>
+  [...dialogs].filter((d) => folderOf(d) === where).sort(compareDialogs);
+
+export function compareDialogs(a: Dialog, b: Dialog): number {
   const place = (d: Dialog) => d.settings?.pinned || Infinity;
   const at = (d: Dialog) => d.state?.last?.at ?? d.joined_at ?? 0;
-  return [...dialogs]
-    .filter((d) => folderOf(d) === where)
-    .sort((a, b) => (place(a) === place(b) ? at(b) - at(a) : place(a) - place(b)));
+  return place(a) === place(b) ? at(b) - at(a) : place(a) - place(b);
 }
+
+/** isSaved reports whether a dialog is the user's saved messages. */
+export const isSaved = (dialog?: Dialog) => dialog?.info?.type === 'SAVED';
+
+export const isUnread = (dialog: Dialog) => Boolean(dialog.state?.unread || dialog.settings?.unread_mark);
 
 /** hasPosts reports whether a dialog is a broadcast: a channel or a user's page. */
 export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' || dialog?.info?.type === 'PAGE';

@@ -3,7 +3,7 @@
 
 import { computed, signal, type Signal } from '@preact/signals';
 import type { PersonItem, ContactName } from '../api/types.gen.ts';
-import { dialogsIn, isMuted, type Dialog } from './dialog.ts';
+import { dialogsIn, isMuted, isUnread, type Dialog } from './dialog.ts';
 import { autosave } from './persist.ts';
 import { t } from '../i18n/index.ts';
 import { keepNewest, empty, type Log } from './log.ts';
@@ -23,9 +23,7 @@ export const tribes = computed(() => dialogsIn(dialogs.value.values(), 'tribes')
 export const requests = computed(() => dialogsIn(dialogs.value.values(), 'requests').filter((d) => d.state?.last));
 
 /** unread is the number of unread chats that are not muted. */
-export const unread = computed(
-  () => chats.value.filter((d) => (d.state?.unread || d.settings?.unread_mark) && !isMuted(d)).length,
-);
+export const unread = computed(() => chats.value.filter((d) => isUnread(d) && !isMuted(d)).length);
 
 export const dialog = (conversation: number) => dialogs.value.get(conversation);
 

@@ -174,6 +174,8 @@ export const en = {
   newGroup: 'New group',
   newChannel: 'New channel',
   name: 'Name',
+  messageSaved: 'Added to Saved Messages',
+  chosen: plural('en', { one: '# selected', other: '# selected' }),
   create: 'Create',
   openToAll: 'Anyone can join',
   openToAllSays: 'People only need the link',

@@ -161,6 +161,8 @@ export const ru: LazyStrings = {
   newGroup: 'Новая группа',
   newChannel: 'Новый канал',
   name: 'Название',
+  messageSaved: 'Добавлено в избранное',
+  chosen: forms('Выбрано: #', 'Выбрано: #', 'Выбрано: #'),
   create: 'Создать',
   openToAll: 'Свободный вход',
   openToAllSays: 'Достаточно ссылки',

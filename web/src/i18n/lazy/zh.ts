@@ -145,6 +145,8 @@ export const zh: LazyStrings = {
   newGroup: '新建群组',
   newChannel: '新建频道',
   name: '名称',
+  messageSaved: '已添加到收藏夹',
+  chosen: count('已选择 # 条'),
   create: '创建',
   openToAll: '允许任何人加入',
   openToAllSays: '通过链接即可加入',

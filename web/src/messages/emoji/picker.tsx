@@ -5,6 +5,7 @@ import { useMemo } from 'preact/hooks';
 import { language, t, type Language } from '../../i18n/all.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { find, parse, type Emoji } from './names.ts';
+import './picker.css';
 
 const files: Record<Language, () => Promise<{ default: string }>> = {
   en: () => import('./en.txt?raw'),
