@@ -72,7 +72,7 @@ func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
 	refused := 0
 	for after := range 100 {
 		_, err := s.Call("ann", "Messages.History", fmt.Sprintf(`{"conversation_id":%s,"after":%d,"limit":1}`, bad, after))
-		if err != nil && !strings.Contains(err.Error(), "damaged") {
+		if err != nil && !strings.Contains(err.Error(), "corrupted") {
 			t.Errorf("the history after %d: %v", after, err)
 		}
 		if err != nil {
@@ -86,7 +86,7 @@ func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
 		t.Error("the other conversation cannot be read")
 	}
 	s.SendText(t, "ann", bad, "we go on")
-	if err := (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
+	if err := (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "corrupted") {
 		t.Errorf("kith backup = %v, want a failure", err)
 	}
 	resp, err := servertest.HTTPClient.Get("http://" + s.InternalPort.Addr().String() + "/readyz")

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kDVtQ53f.js";

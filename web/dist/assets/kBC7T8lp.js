@@ -1,1 +1,0 @@
-import{t as e}from"./kBBDYZ_V.js";import{t}from"./khyC8R_O.js";import{Tn as n,Vr as r}from"./first-BlG4kGPx.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};

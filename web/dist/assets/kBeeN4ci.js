@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kD_n1vjl.js";

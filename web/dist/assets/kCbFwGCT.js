@@ -1,1 +1,0 @@
-import{Dr as e,bn as t,yr as n}from"./first-BlG4kGPx.js";import{t as r}from"./kBD4177-.js";var i=n=>t(r.switchAsk,r.switchSays(n.user),r.switchAccount,()=>{e(n).then(e=>e?location.reload():a())});function a(){n.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

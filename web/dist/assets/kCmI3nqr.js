@@ -1,1 +1,0 @@
-import{Ft as e,ji as t}from"./first-BlG4kGPx.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

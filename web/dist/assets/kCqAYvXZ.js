@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCZDf-On.js","assets/first-BlG4kGPx.js","assets/first-C2fsFnYB.css","assets/kBSVfHEe.js","assets/kDMuqCu3.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kykZWEHA.js";import{wi as n}from"./first-BlG4kGPx.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCZDf-On.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./kBSVfHEe.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kDMuqCu3.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

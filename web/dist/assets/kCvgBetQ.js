@@ -1,0 +1,1 @@
+export{n as canRefreshToken,o as refreshToken}from"./kBppD8PW.js";

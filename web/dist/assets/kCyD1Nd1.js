@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kC-e4ubI.js";

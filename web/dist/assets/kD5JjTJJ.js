@@ -1,0 +1,1 @@
+export{t as Person}from"./k7Q2p_qw.js";

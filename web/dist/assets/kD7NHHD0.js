@@ -1,1 +1,0 @@
-import{Dt as e,Tn as t,rn as n,yt as r}from"./first-BlG4kGPx.js";function i({dialog:i,says:a,children:o}){return t(`div`,{class:`profile`,children:[t(n,{dialog:i,size:88}),t(`h2`,{dir:`auto`,children:e(i)}),t(`p`,{class:`small soft`,children:r(i)}),a&&t(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

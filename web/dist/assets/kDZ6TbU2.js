@@ -1,0 +1,1 @@
+export{r as askConsent}from"./kBV1Iwy0.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kB1ngU_h.js";

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kYJLGn8G.js";
