@@ -406,7 +406,12 @@ func (d *device) callBytes(ctx context.Context, method string, data []byte) (obj
 	reply, err := d.rpc(ctx, method, data)
 	var refused *centrifuge.Error
 	if errors.As(err, &refused) {
-		return nil, &refusal{Code: codeNamed(refused.Code), Detail: refused.Message, wire: refused.Code}
+		r := &refusal{wire: refused.Code}
+		if err := json.Unmarshal([]byte(refused.Message), r); err != nil {
+			return nil, fmt.Errorf("the error's message %q is not JSON: %w", refused.Message, err)
+		}
+		r.Code = codeNamed(refused.Code)
+		return nil, r
 	}
 	if err != nil {
 		return nil, err

@@ -20,6 +20,7 @@ var httpClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}
 // A refusal is an error response, from WebSocket or HTTP.
 type refusal struct {
 	Code   string `json:"code"`
+	Reason string `json:"reason"`
 	Detail string `json:"detail"`
 
 	status int    // over HTTP

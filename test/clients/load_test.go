@@ -93,7 +93,7 @@ func TestLoad_ExplainsInvalidPlan(t *testing.T) {
 		"group --spawn --addr 127.0.0.1:8000":  "--spawn",
 		"nearby --users 5000":                  "--stadium",
 		"nearby --cities 51":                   "--cities",
-		"direct --spawn --dir /nowhere/at/all": "folder",
+		"direct --spawn --dir /nowhere/at/all": "data directory",
 	} {
 		cmd := exec.CommandContext(timeoutContext(t), program, append([]string{"load"}, strings.Fields(args)...)...)
 		cmd.Env, cmd.Dir = environment(), t.TempDir()

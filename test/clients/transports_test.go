@@ -73,7 +73,7 @@ func outcome(t *testing.T, w *fixture, reply object, err error) string {
 	if r.Code == "unsupported" {
 		return r.Code // The texts differ: one transport has no such method, the other no such path.
 	}
-	return r.Code + " " + w.anonymous(r.Detail)
+	return r.Code + " " + w.anonymous(r.Detail) + " (" + r.Reason + ")"
 }
 
 // fixture is a new group with one user per role. Each transport gets its own.
