@@ -64,6 +64,8 @@
 //	string question = 4 [(user_text) = IN_MESSAGE];  it becomes part of a message, which is checked
 //	string draft = 5 [(user_text) = PRIVATE];        no other user can read it
 //	string zone = 6 [(user_text) = STRUCTURED];      it is a date, a code or a ref, not free text
+//	string reason = 7 [(user_text) = MODERATION];    it is a report or a moderator's reason
+//	string emoji = 8 [(user_text) = EMOJI];          it is checked if it contains a letter or digit
 //
 // The check needs no code. It runs after your handler succeeds, and a rejection discards the
 // handler's changes. A gateway method is not a command: mark its text as SHARED in the internal

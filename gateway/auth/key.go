@@ -39,6 +39,9 @@ const (
 type Key struct {
 	ID        string // matches a token's kid header; if empty, the header is optional
 	Algorithm string
+	// MinIssued is the earliest accepted "iat" claim in Unix seconds. If it is not zero, the claim is
+	// required. It excludes tokens that the key signed for a deleted tenant with the same name.
+	MinIssued int64
 	material  any        // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
 	own       bool       // whether the server signs access tokens with this key
 	keyStatus *KeyStatus // set when the key is added to a Verifier

@@ -193,14 +193,13 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 	}
 	claims := jwt.MapClaims{}
 	var tenant *Tenant
-	var keyStatus *KeyStatus
+	var key Key
 	_, err := v.parser.ParseWithClaims(token, claims, func(t *jwt.Token) (any, error) {
 		var err error
 		if tenant, err = v.tenant(claims); err != nil {
 			return nil, err
 		}
-		key, err := tenant.key(t)
-		keyStatus = key.keyStatus
+		key, err = tenant.key(t)
 		return key.material, err
 	})
 	if err != nil {
@@ -224,9 +223,12 @@ func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 	if refused != nil {
 		return verifiedToken{}, refused
 	}
-	lease := Lease{Expires: expires, KeyStatus: keyStatus, Born: born, Phone: phoneNumber(claims)}
+	lease := Lease{Expires: expires, KeyStatus: key.keyStatus, Born: born, Phone: phoneNumber(claims)}
 	if issued, said, _ := timeClaim(claims, "iat"); said { // Already validated by checkTimes.
 		lease.Issued = issued.Unix()
+	}
+	if key.MinIssued != 0 && lease.Issued < key.MinIssued {
+		return verifiedToken{}, errTokenClaimInvalid.With("iat", "is required, and must not be earlier than the tenant's creation")
 	}
 	return verifiedToken{caller, lease, expires.Add(entity.TokenLeeway.Of(tenant.Policy))}, nil
 }

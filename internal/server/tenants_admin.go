@@ -215,6 +215,9 @@ func (o Operator) deleteTenant(operator string, req httpapi.TenantRequest) (http
 	}
 	if err = o.changeRegistry("Tenants.Delete", &pb.DeleteTenantRequest{Number: row.Number}); err == nil {
 		err = o.recordTenantDeletion()
+		// Token times are whole seconds, so a new tenant with this name must start in a later second than
+		// this tenant's last token. See auth.Key.MinIssued.
+		time.Sleep(time.Second - time.Duration(o.Host.Now().Nanosecond()))
 	}
 	return httpapi.Tenant{Tenant: row.Name, Source: "store", State: "deleted", Profile: row.Profile}, err
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"kith/actors/entity"
 	"kith/actors/feature/tenants"
@@ -156,6 +157,9 @@ func (n *Node) decodeTenant(row *pb.StoredTenant) (StoredTenant, error) {
 		return StoredTenant{}, fmt.Errorf("the master key was replaced, so these settings must be set again: %s", strings.Join(lost, ", "))
 	}
 	settings, keys, err := config.StoredTenant(row.Name, values)
+	for i := range keys {
+		keys[i].MinIssued = time.UnixMilli(row.CreatedAt).Unix()
+	}
 	return StoredTenant{
 		Name: row.Name, Number: entity.Tenant(row.Number), Suspended: row.State == pb.StoredTenant_SUSPENDED,
 		Settings: settings, Keys: keys, SigningKey: ed25519.NewKeyFromSeed(deriveKey(k, "tokens")),

@@ -169,7 +169,7 @@ func TestTenants_ChangedSettingsApplyAtOnce(t *testing.T) {
 	ratelimit.RequestBurst.Set(&acme.Settings.Policy, 1)
 	must(t, n.UpdateStoredTenants([]StoredTenant{acme}, nil))
 	must(t, listDialogs(t, socket))
-	if listDialogs(t, socket) == nil && listDialogs(t, socket) == nil {
+	if second, third := listDialogs(t, socket), listDialogs(t, socket); second == nil && third == nil {
 		t.Error("the new rate limit does not apply to an open socket")
 	}
 }

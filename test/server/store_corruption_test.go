@@ -86,7 +86,7 @@ func TestStore_CorruptBlockLosesOnlyItsRows(t *testing.T) {
 		t.Error("the other conversation cannot be read")
 	}
 	s.SendText(t, "ann", bad, "we go on")
-	if err := (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "corrupted") {
+	if err := (&cli.BackupCmd{AdminFlags: s.adminFlags(), Name: "now"}).Execute(io.Discard); err == nil || !strings.Contains(err.Error(), "damaged") {
 		t.Errorf("kith backup = %v, want a failure", err)
 	}
 	resp, err := servertest.HTTPClient.Get("http://" + s.InternalPort.Addr().String() + "/readyz")

@@ -273,6 +273,28 @@ func TestTenantRegistry_WorksWithOtherCommandsAndOwnKeys(t *testing.T) {
 	must(t, (&cli.EraseCmd{AdminFlags: s.adminFlags(), Tenant: "acme", User: "ann", Yes: true}).Execute(nil, io.Discard))
 }
 
+func TestTenantRegistry_ReusedNameAndKeyRejectOldTokens(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	public, private, err := ed25519.GenerateKey(nil)
+	must(t, err)
+	der, err := x509.MarshalPKIXPublicKey(public)
+	must(t, err)
+	create := func() (token string) {
+		s.runTenant(t, "create acme --profile bench")
+		s.runTenant(t, "set acme keys.eddsa=@"+servertest.ConfigFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))))
+		now := time.Now().Unix()
+		token, err := auth.Mint(private, auth.Claims{User: "ann", Tenant: "acme", Device: "phone", IssuedAt: now, Expires: now + 3600})
+		must(t, err)
+		s.wantAccess(t, 200, token)
+		return token
+	}
+	old := create()
+	s.runTenant(t, "delete acme --yes")
+	create()
+	s.wantAccess(t, 401, old, old) // The second request may bypass the token cache.
+}
+
 func TestTenantRegistry_EncryptsSecretsWithKeyOutsideStore(t *testing.T) {
 	t.Parallel()
 	checks := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -1,7 +1,7 @@
 // Authentication flows. Each produces a Proof, which is used to sign in or to authorize an account change.
 
 import { signal } from '@preact/signals';
-import { installation, httpCall } from '../api/http.ts';
+import { installation, httpCall, signInTenant } from '../api/http.ts';
 import { ApiError } from '../api/socket.ts';
 import type { FinishSignInRequest, Proof, SendCodeRequest, SignInMethodsResponse } from '../api/types.gen.ts';
 import { language, t } from '../i18n/all.ts';
@@ -17,7 +17,7 @@ import { strings } from './strings.ts';
 export const signInMethods = signal<(SignInMethodsResponse & { offline?: boolean }) | undefined>(undefined);
 
 export const fetchSignInMethods = () =>
-  httpCall('SignIn.Methods', {}).then(
+  httpCall('SignIn.Methods', { tenant: signInTenant() }).then(
     (w) => {
       signInMethods.value = w;
     },

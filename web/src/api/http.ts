@@ -49,10 +49,13 @@ export const sharedStorage: Record<string, string | undefined> = (() => {
 
 const secret = 'kith-installation';
 
+/** signInTenant returns the session's tenant, or the `?tenant=` parameter. Otherwise, the server chooses. */
+export const signInTenant = () => session()?.tenant ?? new URLSearchParams(location.search).get('tenant') ?? undefined;
+
 /** installation returns the identity by which the server recognizes this browser, even after sign-out. */
 export function installation(): Installation {
   const { model, os, app } = deviceInfo();
-  return { secret: (sharedStorage[secret] ??= randomId()), model, os, app };
+  return { secret: (sharedStorage[secret] ??= randomId()), tenant: signInTenant(), model, os, app };
 }
 
 /**

@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kB7x396O.js";

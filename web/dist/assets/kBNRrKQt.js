@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCRUg1ug.js","assets/first-aVb6eP3N.js","assets/first-YqaVO2QU.css","assets/kNUm9lAY.js","assets/kDkWOkXj.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD0gO3yQ.js";import{ji as n}from"./first-aVb6eP3N.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCRUg1ug.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./kNUm9lAY.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kDkWOkXj.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as ReminderBanner,n as Reminders}from"./k2Zru5K0.js";

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kD_n1vjl.js";

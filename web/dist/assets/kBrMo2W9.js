@@ -1,1 +1,0 @@
-export{t as PersonActions,n as confirmBlock,r as confirmClear,i as unblock}from"./kCeE53d8.js";

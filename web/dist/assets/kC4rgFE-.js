@@ -1,0 +1,1 @@
+export{n as canRefreshToken,o as refreshToken}from"./kCcoEuLW.js";

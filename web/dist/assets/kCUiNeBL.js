@@ -1,0 +1,1 @@
+export{r as warnOfExport,i as warnOfOperatorExport}from"./kDRW3NT5.js";

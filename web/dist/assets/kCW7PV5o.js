@@ -1,0 +1,1 @@
+export{r as showScheduled,i as timePresetMenu}from"./kCKLtMG2.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kt1u-Eeb.js";

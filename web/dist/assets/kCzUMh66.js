@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBf9r5pJ.js","assets/first-aVb6eP3N.js","assets/first-YqaVO2QU.css","assets/ktdsqf2B.js","assets/kC_GuAVt.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kD0gO3yQ.js";import{ji as n}from"./first-aVb6eP3N.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBf9r5pJ.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./ktdsqf2B.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kC_GuAVt.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

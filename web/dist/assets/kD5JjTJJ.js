@@ -1,1 +1,0 @@
-export{t as Person}from"./k7Q2p_qw.js";

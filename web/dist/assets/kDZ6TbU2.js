@@ -1,1 +1,0 @@
-export{r as askConsent}from"./kBV1Iwy0.js";

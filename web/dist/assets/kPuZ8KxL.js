@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kMcx8UU2.js";
