@@ -104,7 +104,7 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 		return
 	}
 	for seed := uint64(1); seed <= maxSeeds && len(missing) > 0; seed++ {
-		if seed%50 == 1 {
+		if seed%20 == 1 {
 			t.Logf("searching from seed %d for %.300s", seed, fmt.Sprint(missing))
 		}
 		run(seed)
@@ -117,8 +117,15 @@ func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 
 // coverageOf runs a simulation, and returns the tables that it wrote and the methods that succeeded.
 func coverageOf(t *testing.T, seed uint64) []string {
-	all := slices.Clone(feature.All) // A random request for a reminder hardly ever names a message that its caller reads.
-	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].SimHints.Sequence = []string{"Reminders.Set"}
+	// Random requests rarely name a readable message or an existing folder, so these methods need a sequence.
+	sequences := map[string][]string{
+		"reminders": {"Reminders.Set"},
+		"folders":   {"Folders.Create", "Folders.Update", "Folders.ChangeChats", "Folders.Move"},
+	}
+	all := slices.Clone(feature.All)
+	for i, f := range all {
+		all[i].SimHints.Sequence = slices.Concat(f.SimHints.Sequence, sequences[f.Name])
+	}
 	run := sim.Run{Seed: seed, Steps: *steps, Tables: map[string]int{}, Tally: map[string]sim.CallCounts{}}
 	if err := sim.Crash(run, all...); err != nil {
 		t.Fatal(err)
