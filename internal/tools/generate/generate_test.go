@@ -264,7 +264,7 @@ message Shelf { option (table) = { number: 1 }; }
 		"export interface Events {\n  Written: Written;\n  Writing: Writing;\n}",
 		"export type Signal =\n  | 'Writing';",
 		"export interface WriteRequest {\n  where: number;\n  request_id?: string;\n" +
-			"  // At most one of the next 2.\n  ink?: string;\n  paper?: Paper;\n}",
+			"  // At most one of the next 2 fields is set.\n  ink?: string;\n  paper?: Paper;\n}",
 		"export type WriteResponse = Record<string, never>;",
 		"export interface ReadResponse {\n  papers?: Paper[];\n}",
 		"export type PaperSize =\n  | 'SMALL'\n  | 'LARGE';",
