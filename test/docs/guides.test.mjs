@@ -280,7 +280,7 @@ test('the client without an SDK answers each message once, also those that it ha
 });
 
 test('the function for sync brings a device up to date', async (reader) => {
-  for (const { name, code } of await codeBlocks('sync')) await reader.adds(name, code);
+  for (const { name, code } of await codeBlocks('sync')) if (name) await reader.adds(name, code);
   const { sync } = await import(`${reader.dir}/sync.mjs`);
   const fixture = new Fixture();
   const [ann, bob] = [await fixture.apiUser('Ann'), await fixture.apiUser('Bob')];
