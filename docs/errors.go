@@ -14,7 +14,7 @@ func (s *site) errorsPage() string {
 	var b markdown
 	b.line("# Error reasons\n\nEvery error has a general `code` and a specific `reason`. Each name in braces is a key of the error's `params`. " +
 		"Reasons and parameter names are stable, but messages may change. See [API requests and errors](requests.md#errors) for the format.")
-	byCode := errorsByCode()
+	byCode := s.errorsByCode()
 	for _, code := range names(byCode) {
 		b.line("\n## %s\n\n| Reason | Message |\n| --- | --- |", code)
 		for _, e := range byCode[code] {
@@ -24,9 +24,9 @@ func (s *site) errorsPage() string {
 	return b.String()
 }
 
-func errorsByCode() map[string][]*entity.Error {
+func (s *site) errorsByCode() map[string][]*entity.Error {
 	all := map[string][]*entity.Error{}
-	for _, e := range entity.DefinedErrors() {
+	for _, e := range s.errors {
 		all[e.Code.String()] = append(all[e.Code.String()], e)
 	}
 	return all
@@ -59,7 +59,7 @@ func (s *site) methodErrors(b *markdown, m *method) {
 // comment names, sorted by code. See splitError for their format.
 func (s *site) errorTexts(m *method) []string {
 	texts, comment, found := slices.Clone(m.Refusals), s.comment(m.rpc), strings.Join(m.Refusals, "\n")
-	for _, e := range entity.DefinedErrors() {
+	for _, e := range s.errors {
 		if strings.Contains(comment, "`"+e.Reason+"`") && !strings.Contains(found, " "+e.Reason+":") {
 			texts = append(texts, fmt.Sprintf("%s %s: %s", e.Code, e.Reason, e.Msg))
 		}
@@ -90,18 +90,18 @@ func (s *site) errorSummary(m *method) string {
 
 // problemSchema describes the body of an HTTP error in OpenAPI. The reasons are not a closed enum,
 // because generated clients would fail to decode a reason that a newer server has added.
-func problemSchema() object {
+func (s *site) problemSchema() object {
 	var list markdown
 	var reasons []string
 	list.line("Identifies the error. Newer servers can add reasons. Names in braces are keys of `params`.\n")
-	for _, e := range entity.DefinedErrors() {
+	for _, e := range s.errors {
 		reasons = append(reasons, e.Reason)
 		list.line("- `%s` (%s): %s", e.Reason, e.Code, prose(e.Msg))
 	}
 	text, number := object{"type": "string"}, object{"type": "integer", "format": "int32"}
 	return described(record(object{
 		"type": text, "title": text, "status": number, "limit": number, "instance": text,
-		"code":   object{"type": "string", "enum": names(errorsByCode()), "description": "The general class of the error."},
+		"code":   object{"type": "string", "enum": names(s.errorsByCode()), "description": "The general class of the error."},
 		"reason": object{"type": "string", "x-extensible-enum": reasons, "description": list.String()},
 		"params": object{"type": "object", "additionalProperties": text, "description": "The values in the message, by name."},
 		"detail": object{"type": "string", "description": "An English message, which may change between versions."},

@@ -17,7 +17,7 @@ const schemaPath = "#/components/schemas/"
 // openAPI returns the OpenAPI document for the HTTP API. It uses OpenAPI 3.0, which more code generators
 // support than 3.1.
 func (s *site) openAPI() []byte {
-	paths, schemas, tags := object{}, object{"Problem": problemSchema()}, []object{}
+	paths, schemas, tags := object{}, object{"Problem": s.problemSchema()}, []object{}
 	for name, d := range s.types {
 		schemas[name] = s.schema(d, nil)
 	}

@@ -31,6 +31,7 @@ type site struct {
 	methods  []*method                                 // sorted by name
 	events   map[string]protoreflect.MessageDescriptor // keyed by the JSON "type"
 	types    map[string]protoreflect.Descriptor        // messages and enums used as field types, keyed by typeName
+	errors   []*entity.Error                           // sorted by reason
 	layout   *template.Template
 }
 
@@ -48,6 +49,7 @@ func newSite(server Server) *site {
 	s := &site{
 		Server: server, comments: map[protoreflect.FullName]string{}, events: map[string]protoreflect.MessageDescriptor{},
 		types: map[string]protoreflect.Descriptor{}, layout: must(template.ParseFS(embedded, "look/page.html")),
+		errors: entity.DefinedErrors(),
 	}
 	packages := map[protoreflect.FullName]bool{}
 	for _, m := range server.Registry.PublicMethods() {
