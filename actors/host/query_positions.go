@@ -135,7 +135,7 @@ func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uin
 		_, asked := heard[s.Ref]
 		return !s.PushToMembers && !asked
 	})
-	// Revisions order only the logs of one store, so they just break ties, where any order is correct.
+	// Sort by time, newest first. Revisions only break ties, because they are not comparable across stores.
 	slices.SortFunc(found, func(a, b subscribedLog) int {
 		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Revision, a.Revision))
 	})

@@ -48,8 +48,8 @@ const (
 	minContendedRate = 256 << 10
 )
 
-// exports tracks the export downloads in progress, at most one per user.
-type exports struct {
+// activeDownloads tracks the export downloads in progress, at most one per user.
+type activeDownloads struct {
 	mu    sync.Mutex // guards the fields below
 	who   map[ratelimit.User]*exportSlot
 	ended map[ratelimit.User]time.Time // end times of the downloads within the last exportCooldown
@@ -68,7 +68,7 @@ type exportSlot struct {
 
 // begin reserves a download slot for a user. It may claim the slot of a slow download, which makeRoom then
 // aborts.
-func (e *exports) begin(who ratelimit.User, mine *exportSlot) *httpapi.Problem {
+func (e *activeDownloads) begin(who ratelimit.User, mine *exportSlot) *httpapi.Problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportCooldown })
@@ -96,7 +96,7 @@ func (e *exports) begin(who ratelimit.User, mine *exportSlot) *httpapi.Problem {
 }
 
 // makeRoom aborts the download that mine preempts, if any.
-func (e *exports) makeRoom(mine *exportSlot) {
+func (e *activeDownloads) makeRoom(mine *exportSlot) {
 	e.mu.Lock()
 	slow := mine.replaces
 	mine.replaces = nil
@@ -108,7 +108,7 @@ func (e *exports) makeRoom(mine *exportSlot) {
 
 // occupancy returns the number of slots in use, and the tenant's download that lags furthest behind
 // minContendedRate, if any. The caller holds mu.
-func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *exportSlot) {
+func (e *activeDownloads) occupancy(t entity.Tenant, now time.Time) (taken int, slow *exportSlot) {
 	for who, p := range e.who {
 		if p.replaced {
 			continue
@@ -121,7 +121,7 @@ func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *ex
 }
 
 // has reports whether the tenant has a download in progress. The caller holds mu.
-func (e *exports) has(t entity.Tenant) bool {
+func (e *activeDownloads) has(t entity.Tenant) bool {
 	for who := range e.who {
 		if who.Tenant == t {
 			return true
@@ -131,7 +131,7 @@ func (e *exports) has(t entity.Tenant) bool {
 }
 
 // end releases a user's slot. at is the time the download ended, or zero if it never started.
-func (e *exports) end(who ratelimit.User, at time.Time) {
+func (e *activeDownloads) end(who ratelimit.User, at time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if slow := e.who[who].replaces; slow != nil {
@@ -145,7 +145,7 @@ func (e *exports) end(who ratelimit.User, at time.Time) {
 // A Service serves the exports that its Exporter writes.
 type Service struct {
 	Exporter Exporter
-	exports  exports
+	exports  activeDownloads
 }
 
 // Mount adds the download route to h.

@@ -135,7 +135,7 @@ func TestExport_EndsOnSignOut(t *testing.T) {
 
 func TestExport_ReservesSlotPerTenant(t *testing.T) {
 	t.Parallel()
-	var e exports
+	var e activeDownloads
 	now := time.Now()
 	for i := range uint64(maxExports) {
 		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
@@ -148,7 +148,7 @@ func TestExport_ReservesSlotPerTenant(t *testing.T) {
 // Each of them stalls until the server gives up, and begins again at once.
 func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	t.Parallel()
-	var e exports
+	var e activeDownloads
 	now := time.Now()
 	for range 2 {
 		for i := range uint64(2 * maxExports) {
@@ -214,7 +214,7 @@ func TestExport_EvictsSlowDownload(t *testing.T) {
 
 func TestExport_EvictedDownloadStopsNoOther(t *testing.T) {
 	t.Parallel()
-	var e exports
+	var e activeDownloads
 	now := time.Now()
 	for i := range uint64(maxExports + 1) {
 		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now}); i == 0 {

@@ -26,13 +26,13 @@ const (
 	filePolicy = "sandbox; default-src 'none'; media-src 'self'; img-src 'self'"
 )
 
-// A downloadTarget is the file that a request asks for. withFileLink stores it under targetKey.
+// A downloadTarget is the file that a request asks for. withFileLink stores it under downloadTargetKey.
 type downloadTarget struct {
 	place  *pb.FilePlace
 	byLink bool // the request uses a link, and the caller is the link's creator
 }
 
-type targetKey struct{}
+type downloadTargetKey struct{}
 
 // filePlace parses the requested file's location from the URL.
 func filePlace(x *httpapi.Exchange) (*pb.FilePlace, *httpapi.Problem) {
@@ -56,7 +56,7 @@ func (s *Service) serveDownload(x *httpapi.Exchange) *httpapi.Problem {
 	if !ok {
 		return httpapi.ProblemOf(entity.ErrFieldInvalid.With("size", "must be small or medium"))
 	}
-	target := x.Ctx.UserValue(targetKey{}).(downloadTarget)
+	target := x.Ctx.UserValue(downloadTargetKey{}).(downloadTarget)
 	f, err := s.Find(x.Caller, target.place, size)
 	if err != nil {
 		return fileProblem(err)

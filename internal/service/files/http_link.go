@@ -103,7 +103,7 @@ func (s *Service) withFileLink(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 			if p != nil {
 				return p
 			}
-			x.Ctx.SetUserValue(targetKey{}, downloadTarget{place: place})
+			x.Ctx.SetUserValue(downloadTargetKey{}, downloadTarget{place: place})
 			return next(x)
 		}
 		var l fileLink
@@ -115,7 +115,7 @@ func (s *Service) withFileLink(next httpapi.HandlerFunc) httpapi.HandlerFunc {
 		if err != nil || json.Unmarshal(text, &l) != nil || place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
 			return httpapi.ProblemOf(errFileLinkExpired)
 		}
-		x.Ctx.SetUserValue(targetKey{}, downloadTarget{place: place, byLink: l.Owner == nil})
+		x.Ctx.SetUserValue(downloadTargetKey{}, downloadTarget{place: place, byLink: l.Owner == nil})
 		if l.Owner != nil {
 			x.Caller = *l.Owner
 			return s.serveDownload(x)
