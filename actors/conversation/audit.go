@@ -65,7 +65,8 @@ func AuditSettings(tx *entity.Tx, from, to *pb.Conversation) {
 		return [][2]string{
 			{"name", c.Name}, {"announcement", c.Announcement}, {"history_hidden", strconv.FormatBool(c.HistoryHidden)}, {"join_rule", c.JoinRule.String()},
 			{"send", p.Send.String()}, {"invite", p.Invite.String()}, {"change_info", p.ChangeInfo.String()}, {"pin", p.Pin.String()},
-			{"withheld", strings.Trim(fmt.Sprint(p.Withheld), "[]")},
+			{"withheld", strings.Trim(fmt.Sprint(p.Withheld), "[]")}, {"username", c.Username},
+			{"slow_mode_seconds", strconv.Itoa(int(c.SlowModeSeconds))},
 		}
 	}
 	after := settings(to)

@@ -50,7 +50,7 @@ func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
 	case *pb.Content_Sticker:
 		return validateMedia(t.Sticker.GetMedia())
 	case *pb.Content_Link:
-		return nonEmpty(t.Link.GetUrl(), "link.url")
+		return ValidateURL("link.url", t.Link.GetUrl())
 	case *pb.Content_Location:
 		return validateLocation(t.Location)
 	case *pb.Content_Live:
@@ -74,7 +74,7 @@ func validateText(v entity.Viewer, t *pb.Text, own []string) error {
 	if t.GetText() == "" {
 		return errTextEmpty
 	}
-	if err := validateLength(p, t.Text, units); err != nil {
+	if err := firstError(validateLength(p, t.Text, units), validatePreview(t)); err != nil {
 		return err
 	}
 	return validateEntities(v, t.Entities, units, own)
@@ -87,12 +87,16 @@ func validatePost(v entity.Viewer, post *pb.Post, own []string) error {
 		return errPostContentNotAllowed
 	case units == 0 && len(post.GetItems()) == 0 && post.GetLink() == nil:
 		return errPostEmpty
+	case post.Text.GetPreview() != nil:
+		return entity.ErrFieldInvalid.With("post.text.preview", "is not supported; use post.link")
 	case units > maxPostUTF16.Of(v):
 		return errPostTooLong.With(maxPostUTF16.Of(v))
 	case len(post.Items) > maxPostItems:
 		return errTooManyPostItems.With(maxPostItems)
-	case post.Link != nil && post.Link.Url == "":
-		return entity.ErrFieldRequired.With("link.url")
+	case post.Link != nil:
+		if err := ValidateURL("link.url", post.Link.Url); err != nil {
+			return err
+		}
 	}
 	return firstError(validateItems(v.Policy(), post.Items), validateEntities(v, post.Text.GetEntities(), units, own))
 }
@@ -104,7 +108,7 @@ func validateShared(link *pb.SharedPost) error {
 	return nil
 }
 
-// validateEntities checks the number of text entities, their bounds and their ContentRules. units is the
+// validateEntities checks the number of text entities, their ranges, URLs and ContentRules. units is the
 // length of the text in UTF-16 code units.
 func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own []string) error {
 	if len(entities) > maxEntities.Of(v) {
@@ -117,6 +121,10 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 			return entity.ErrFieldRequired.With(fmt.Sprintf("entities[%d].type", i))
 		case e.Length == 0 || end > uint64(units):
 			return entity.ErrFieldInvalid.With(fmt.Sprintf("entities[%d]", i), fmt.Sprintf("must be a non-empty range within the text (%d UTF-16 code units)", units))
+		case isLinkEntity(e) && !hasScheme(e.Value, "mailto:", "tel:"):
+			if err := ValidateURL(fmt.Sprintf("entities[%d].value", i), e.Value); err != nil {
+				return err
+			}
 		case e.Type == mention:
 			mentions++
 		}
@@ -127,7 +135,7 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 	if mentions > maxMentions.Of(v) {
 		return errTooManyMentions.With(maxMentions.Of(v))
 	}
-	return nil
+	return validateNesting(entities)
 }
 
 // ValidateDraft checks a draft against the same limits as a message.

@@ -35,7 +35,9 @@ func RequiredRights(c *pb.Content) (needs Rights) {
 	case nil: // A newer client could render an unknown type as anything.
 		return NewRights(pb.Right_SEND_IMAGES, pb.Right_SEND_VIDEOS, pb.Right_SEND_VOICE, pb.Right_SEND_FILES, pb.Right_SEND_LINKS)
 	case *pb.Content_Text:
-		needs = rightsForEntities(t.Text.GetEntities())
+		if needs = rightsForEntities(t.Text.GetEntities()); t.Text.GetPreview() != nil {
+			needs |= NewRights(pb.Right_SEND_LINKS)
+		}
 	case *pb.Content_Post:
 		if needs = rightsForEntities(t.Post.GetText().GetEntities()); t.Post.GetLink() != nil {
 			needs = NewRights(pb.Right_SEND_LINKS)
@@ -55,7 +57,7 @@ func RequiredRights(c *pb.Content) (needs Rights) {
 
 func rightsForEntities(marks []*pb.TextEntity) Rights {
 	if slices.ContainsFunc(marks, func(e *pb.TextEntity) bool {
-		return e.Type == "link" || e.Type == "url" || e.Type != mention && hasLink(e.Value)
+		return isLinkEntity(e) || e.Type != mention && hasLink(e.Value)
 	}) {
 		return NewRights(pb.Right_SEND_LINKS)
 	}
@@ -103,32 +105,39 @@ func rightsForText(text string) Rights {
 	return 0
 }
 
-// hasLink reports whether a text contains a link: a scheme, "www.", a host before a slash, or a host
-// with a common top-level domain. Matching every word with a dot would also match "main.go".
+// commonTLDs lists the top-level domains that make a bare host a link. It omits those that are also file
+// extensions or frequent words, such as "md", "py" and "it". web/src/messages/links.ts has the same list.
+const commonTLDs = ` ai app ar au biz br ca ch cn co com cz de dev dk edu es eu fi fm fr gg gov gr hk hu ie il info io ir jp kr kz me mx net nl nz org pt ro ru se sg tr tv tw ua uk uz vn xyz za `
+
+// hasLink reports whether a text contains a link: a scheme, "www.", an email address, a host before a
+// slash, or a host with a common top-level domain. Matching every word with a dot would also match
+// "main.go". It must match everything that the web client turns into a link.
 func hasLink(text string) bool {
 	if strings.Contains(text, "://") {
 		return true
 	}
+	email := false // whether the current word has an @ after its first character
 	for {
 		before, after, found := strings.Cut(text, ".")
 		if !found {
 			return false
 		}
 		text = after
-		if next, _ := utf8.DecodeRuneInString(after); strings.EqualFold(before[max(0, len(before)-3):], "www") && unicode.In(next, unicode.L, unicode.N) {
-			return true
-		}
-		ending := after[:len(after)-len(strings.TrimLeftFunc(after, isLatin))]
-		if len(ending) < 2 || before == "" || before[len(before)-1] <= ' ' {
+		next, _ := utf8.DecodeRuneInString(after)
+		if !unicode.IsLetter(next) && !unicode.IsNumber(next) {
+			email = false
 			continue
 		}
-		if strings.HasPrefix(after[len(ending):], "/") {
+		word := before[strings.LastIndexAny(before, " \t\n")+1:]
+		email = email && word == before || strings.LastIndexByte(word, '@') > 0
+		ending := after[:len(after)-len(strings.TrimLeftFunc(after, isLatin))]
+		switch {
+		case word == "":
+		case strings.EqualFold(word[max(0, len(word)-3):], "www"), strings.EqualFold(after[:min(len(after), len("рф"))], "рф"):
 			return true
-		}
-		for _, common := range [...]string{"com", "org", "net", "info", "io", "ru", "cn", "xyz"} {
-			if strings.EqualFold(ending, common) {
-				return true
-			}
+		case len(ending) < 2:
+		case email, strings.HasPrefix(after[len(ending):], "/"), strings.Contains(commonTLDs, " "+strings.ToLower(ending)+" "):
+			return true
 		}
 	}
 }

@@ -2,8 +2,8 @@
 // roles, rights, and which part of the log each member may read. It defines no RPCs.
 //
 // Membership is in members.go, ranks.go, rights.go and direct_sides.go. Visibility is in log.go,
-// posts.go, threads.go and albums.go. Content validation is in content.go and files.go. egress.go
-// decides what may be sent to a model or a translator.
+// posts.go, public_chats.go, threads.go and albums.go. Content validation is in content.go and files.go.
+// egress.go decides what may be sent to a model or a translator.
 package conversation
 
 import (

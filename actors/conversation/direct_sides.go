@@ -7,6 +7,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Each user in a direct conversation has a side. A user whose side is closed is a former member, but no
@@ -95,6 +96,7 @@ func SetSide(tx *entity.Tx, m *pb.Member, side pb.Side, gone bool) error {
 	case side == pb.Side_SIDE_UNSPECIFIED && info.Asked == m.Number:
 		info.Asked = 0
 		showMarker(tx, m)
+		NotifyRightsChanged(tx, Peer(tx, m)) // The requester's message limit ends.
 	}
 	info.Turns++
 	Info.Put(tx, info)
@@ -220,6 +222,22 @@ func Readmit(tx *entity.Tx, users ...string) {
 func HasPendingRequest(v entity.Viewer, m *pb.Member) bool {
 	asked := Of(v).GetAsked()
 	return asked != 0 && asked == m.GetNumber()
+}
+
+// MaxRequestMessages limits the messages of a message request.
+var MaxRequestMessages = policy.NewInt("max_request_messages", 3, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
+	About: "limits the number of messages that a user can send before their message request is accepted. The default is enough " +
+		"for an introduction."})
+
+// RequestMessagesLeft reports whether m is waiting for the peer to accept a message request, and how many more
+// messages m can send until then. The result does not depend on whether the peer's side is closed.
+func RequestMessagesLeft(v *entity.View, m *pb.Member) (left uint32, pending bool) {
+	info := Of(v)
+	if info.Asked == 0 || info.Asked == m.Number {
+		return 0, false
+	}
+	limit := info.AskedOrdinal + uint64(MaxRequestMessages.Of(v))
+	return uint32(limit - min(limit, v.Head().Ordinal)), true
 }
 
 // VisibleMemberCount returns the member count to show to m.

@@ -41,6 +41,9 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	}
 	info.Erased++
 	Info.Put(tx, info)
+	if info.Members == 0 {
+		DropPhoto(tx)
+	}
 	switch {
 	case info.Type == pb.Conversation_DIRECT:
 		return 1, tx.Head().Seq // The peer may still have history that the user cleared.
@@ -55,7 +58,7 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 }
 
 // AllMembersErased reports whether every current and former member, apart from assistants, has been
-// erased. If so, it also clears the name, announcement, custom roles and admin log.
+// erased. If so, it also clears the name, announcement, custom roles, activity and admin log.
 func AllMembersErased(tx *entity.Tx) bool {
 	for _, m := range Members.Scan(tx, nil) {
 		if !entity.IsAssistant(m.UserId) {
@@ -65,6 +68,9 @@ func AllMembersErased(tx *entity.Tx) bool {
 	info := Info.Edit(tx)
 	info.Name, info.Announcement, info.Roles = "", "", nil
 	ClearAdminLog(tx)
+	if Activity.Any(tx, nil) {
+		Activity.DeleteAll(tx, nil)
+	}
 	Info.Put(tx, info)
 	return true
 }

@@ -42,6 +42,10 @@ var (
 		"a post can have at most {limit} photos and videos")
 	errTooManyTextEntities = entity.DefineError(entity.TooLarge, "too_many_text_entities",
 		"the text has too much formatting; use at most {limit} styles, links and mentions")
+	errSlowModeWait = entity.DefineError(entity.TooLarge, "slow_mode_wait",
+		"slow mode is on; you can send your next message in {seconds}")
+	errMentionAllWait = entity.DefineError(entity.TooLarge, "mention_all_wait",
+		"all members were mentioned recently; try again in {seconds}")
 	errTooManyMentions = entity.DefineError(entity.TooLarge, "too_many_mentions",
 		"a message can have at most {limit} mentions")
 	errMessageTooLarge = entity.DefineError(entity.TooLarge, "message_too_large",
@@ -52,6 +56,10 @@ var (
 		"the message is too long; use at most {limit} characters")
 	errCaptionTooLong = entity.DefineError(entity.TooLarge, "caption_too_long",
 		"the caption is too long; use at most {limit} characters")
+	errUnsafeURL = entity.DefineError(entity.Invalid, "unsafe_url",
+		"a link must be a valid URL that starts with https:// or http://")
+	errOverlappingTextEntities = entity.DefineError(entity.Invalid, "overlapping_text_entities",
+		"formatted ranges must not overlap partially; nest one inside the other, or split it")
 	errReservedContentType = entity.DefineError(entity.Denied, "reserved_content_type",
 		"messages of type \"{type}\" can be created only by the server")
 	errReservedTextEntityType = entity.DefineError(entity.Denied, "reserved_text_entity_type",
@@ -78,6 +86,8 @@ var (
 		"files must be sent on behalf of a user; set the Kith-User header")
 	errRemovedFromChat = entity.DefineError(entity.Denied, "removed_from_chat",
 		"you were removed from this chat, so you can only read the text of earlier messages")
+	errStickerNotFound = entity.DefineError(entity.NotFound, "sticker_not_found",
+		"this sticker is no longer available")
 	errFileTypeMismatch = entity.DefineError(entity.Invalid, "file_type_mismatch",
 		"this is not a supported {type} format; send it as a file instead")
 	errInvalidEmbeddedImage = entity.DefineError(entity.Invalid, "invalid_embedded_image",
@@ -128,6 +138,8 @@ var (
 		"an admin removed you from this room")
 	errRoomRestrictedForMinors = entity.DefineError(entity.Denied, "room_restricted_for_minors",
 		"until you are 18, you can join only rooms owned by your friends, contacts or guardian")
+	errSettingRequiresPrivateChat = entity.DefineError(entity.Invalid, "setting_requires_private_chat",
+		"make the chat private before you hide its history or require an invitation")
 	errChatNameRequired = entity.DefineError(entity.Invalid, "chat_name_required",
 		"enter a name")
 	errChatNameTooLong = entity.DefineError(entity.TooLarge, "chat_name_too_long",

@@ -41,7 +41,9 @@ func firstMessage(tx *entity.Tx, from uint64) (at Position) {
 // expireOldest records that all messages up to last have expired, using a single watermark row.
 func expireOldest(tx *entity.Tx, last Position) {
 	lastExpired.Put(tx, &pb.ExpiryWatermark{Seq: last.Seq, Ordinal: last.Ordinal})
-	bitmaps.DeleteRange(tx, markKey(0, markGone, 0), markKey(0, markGone, (last.Ordinal+1)/markBlock))
+	for _, what := range []mark{markGone, markMentioned} {
+		bitmaps.DeleteRange(tx, markKey(0, what, 0), markKey(0, what, (last.Ordinal+1)/markBlock))
+	}
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
 
@@ -144,14 +146,20 @@ func Send(tx *entity.Tx, message *pb.MessageSent) uint64 {
 // EditContent replaces a message's content and returns the seq of the MessageEdited event. If the content
 // is unchanged, it emits nothing and returns 0.
 func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint64 {
+	return ReplaceContent(tx, message, content, tx.Now().UnixMilli())
+}
+
+// ReplaceContent is like EditContent, but sets the message's edited_at to editedAt.
+func ReplaceContent(tx *entity.Tx, message *entity.Event, content *pb.Content, editedAt int64) uint64 {
 	sent := message.Body.(*pb.MessageSent)
 	if proto.Equal(sent.Content, content) {
 		return 0
 	}
 	AuditMessage(tx, message, sent, content)
 	sent = &pb.MessageSent{
-		Content: content, EditedAt: tx.Now().UnixMilli(), Edited: tx.Head().Seq + 1, // the seq of the event emitted below
+		Content: content, EditedAt: editedAt, Edited: tx.Head().Seq + 1, // the seq of the event emitted below
 		ReplyTo: sent.ReplyTo, QuoteOffset: sent.QuoteOffset, QuoteLength: sent.QuoteLength, AutoDeleteSeconds: sent.AutoDeleteSeconds,
+		Silent: sent.Silent,
 	}
 	tx.Rewrite(message.Seq, sent)
 	edited := &pb.MessageEdited{Seq: message.Seq}

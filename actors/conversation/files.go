@@ -15,12 +15,14 @@ import (
 // FileTTL is the maximum lifetime of a file, measured from the start of its upload.
 var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About: "is the maximum time that a file is stored, even if messages still refer to it. Avatars and tribe covers are exempt." +
+	About: "is the maximum time that a file is stored, even if messages still refer to it. Avatars, group photos and tribe covers are exempt." +
 		" The easemob profile matches Easemob's 7 days."})
 
 const (
 	// FilePrefix is the prefix of refs to files uploaded to this server.
 	FilePrefix = "kith-"
+	// fileRefPurpose selects the key that encrypts refs.
+	fileRefPurpose = "file refs"
 	// maxAlbumItems limits the items in an album message, matching Telegram.
 	maxAlbumItems = 10
 	// maxPostItems limits a post's images and videos to a 3×3 grid.
@@ -34,6 +36,20 @@ const (
 // IsFile reports whether a ref names a file on this server. Other refs belong to the app.
 func IsFile(ref string) bool { return strings.HasPrefix(ref, FilePrefix) }
 
+// FileRef returns the ref of a user's file. It does not reveal the owner, so readers cannot identify the
+// author of an unsigned post.
+func FileRef(v entity.Viewer, owner, id uint64) string {
+	return FilePrefix + entity.SealID(v, fileRefPurpose, owner, id)
+}
+
+// ParseFileRef is the inverse of FileRef. It returns a zero owner if ref is invalid.
+func ParseFileRef(v entity.Viewer, ref string) (owner, id uint64) {
+	if !IsFile(ref) {
+		return 0, 0
+	}
+	return entity.UnsealID(v, fileRefPurpose, ref[len(FilePrefix):])
+}
+
 // AcceptContent validates client-supplied content and returns it with the server's file metadata in place
 // of the client's. Each file must belong to the caller or appear in replaced, which is the previous
 // content of an edited message, or nil. It queries the caller's entity only if there are new files.
@@ -41,8 +57,18 @@ func AcceptContent(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) 
 	if err := ValidateContent(tx, c); err != nil {
 		return nil, err
 	}
+	switch {
+	case tx.IsTell(): // A scheduled message was already checked when it was scheduled.
+		return c, nil
+	case c.GetSticker() != nil:
+		return acceptSticker(tx, c, replaced)
+	}
+	return acceptFiles(tx, c, replaced)
+}
+
+func acceptFiles(tx *entity.Tx, c, replaced *pb.Content) (*pb.Content, error) {
 	refs := Files(c)
-	if len(refs) == 0 || tx.IsTell() { // A scheduled message was already checked when it was scheduled.
+	if len(refs) == 0 {
 		return c, nil
 	}
 	known, err := describeFiles(tx, refs, replaced)
@@ -110,12 +136,17 @@ func RequireFileAccess(v entity.Viewer) (*pb.Member, error) {
 	return me, err
 }
 
-// MessageForDownload returns the message at seq if the caller may download its files. Posts do not require
-// membership, and me is nil for them.
+// MessageForDownload returns the message at seq if the caller may download its files. Posts and the messages
+// of a public chat do not require membership, and me may be nil for them.
 func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.MessageSent, err error) {
 	if HasPosts(v) {
 		if _, post, err := Post(v, seq); err == nil && !post.Content.GetImage().GetOnce() {
 			return nil, post, nil
+		}
+	}
+	if IsVisitor(v) {
+		if _, sent, err := MessageWithin(v, seq, visitorScope(v, &pb.Member{})); err == nil && !sent.Content.GetImage().GetOnce() {
+			return nil, sent, nil
 		}
 	}
 	if me, err = RequireFileAccess(v); err == nil {
@@ -132,6 +163,10 @@ type fileSlot struct {
 
 func fileSlots(c *pb.Content) []fileSlot {
 	switch t := c.GetType().(type) {
+	case *pb.Content_Text:
+		if link := t.Text.GetPreview(); link != nil {
+			return []fileSlot{{link.Media, link}}
+		}
 	case *pb.Content_Image:
 		return visualSlots(t.Image, nil)
 	case *pb.Content_Video:
@@ -174,6 +209,8 @@ func (s fileSlot) fill(f *pb.OwnFile) error {
 	case *pb.File:
 		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
+	case *pb.Link:
+		in.Width, in.Height, in.Blur = facts.Width, facts.Height, facts.Blur
 	case *pb.Voice: // Browsers record audio in video containers.
 		return requireKind(facts.Kind == pb.FileMetadata_AUDIO || facts.Kind == pb.FileMetadata_VIDEO, "audio")
 	case *pb.Video:
@@ -195,6 +232,8 @@ func (s fileSlot) file() *pb.OwnFile {
 	switch in := s.in.(type) {
 	case *pb.File:
 		f.Metadata.Kind, f.Name = pb.FileMetadata_DOCUMENT, in.Name
+	case *pb.Link:
+		f.Metadata.Width, f.Metadata.Height, f.Metadata.Blur = in.Width, in.Height, in.Blur
 	case *pb.Voice:
 		f.Metadata.Kind = pb.FileMetadata_AUDIO
 	case *pb.Video:

@@ -87,8 +87,8 @@ func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 
 // membershipScope returns m's readable ranges, excluding the messages that m deleted for themselves.
 func membershipScope(v *entity.View, m *pb.Member) entity.ReadScope {
-	h := hiddenSet{view: v, member: m.Number}
-	return entity.ReadScope{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
+	h := hiddenSet{view: v, member: m.Number, through: m.HiddenThrough}
+	return entity.ReadScope{Intervals: unclearedIntervals(m), Hidden: h.hides, Since: m.Since}
 }
 
 // maxCachedHidden limits how many of a member's hidden messages are preloaded. In the rare case that there
@@ -97,14 +97,18 @@ const maxCachedHidden = 256
 
 // hiddenSet holds the messages that a member has deleted for themselves. It loads on first use.
 type hiddenSet struct {
-	view   *entity.View
-	member uint32
-	loaded bool
-	seqs   map[uint64]bool // incomplete if more is set
-	more   bool
+	view    *entity.View
+	member  uint32
+	through uint64 // the end of the cleared history
+	loaded  bool
+	seqs    map[uint64]bool // incomplete if more is set
+	more    bool
 }
 
 func (h *hiddenSet) hides(seq uint64) bool {
+	if seq <= h.through {
+		return true
+	}
 	if !h.loaded {
 		h.read()
 	}
@@ -190,7 +194,7 @@ func AllMayRead(tx *entity.Tx, seq uint64) bool {
 	if !info.GetLarge() {
 		from = audienceCache.Of(tx).from
 	}
-	return seq >= from && !HiddenCounts.Has(tx, pb.HiddenCountKey{Seq: seq})
+	return seq >= from && seq > info.GetHiddenThrough() && !HiddenCounts.Has(tx, pb.HiddenCountKey{Seq: seq})
 }
 
 // IsAuthor reports whether the caller is the author of a message. Every admin of a channel counts as the
@@ -214,7 +218,7 @@ func Hide(tx *entity.Tx, reader *pb.Member, seq uint64) (hidden, gone bool) {
 	count := HiddenCounts.Edit(tx, pb.HiddenCountKey{Seq: seq})
 	count.Members++
 	HiddenCounts.Put(tx, pb.HiddenCountKey{Seq: seq}, count)
-	return true, hiddenByAll(tx, seq, count.Members)
+	return true, hiddenByAll(tx, seq, count.Members) || ClearedByAll(tx, seq)
 }
 
 // hiddenByAll reports whether all current and former members have deleted a message for themselves. It

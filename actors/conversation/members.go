@@ -8,6 +8,7 @@ import (
 
 // AddMembers adds users with the given role, emits said as the first event that they receive, and returns
 // its seq. New members can read from that event onward, or from the start if the history is visible.
+// They never read what was sent before the conversation last became public.
 // Returning members keep their member numbers and earlier readable ranges. Dialogs are updated
 // asynchronously.
 //
@@ -32,7 +33,7 @@ func Admit(tx *entity.Tx, said entity.Message, how pb.Admission_How, by uint32, 
 
 func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admission_How, by uint32, users []string) (uint64, error) {
 	info := Info.Edit(tx)
-	from := max(1, info.Begins)
+	from := max(1, info.Begins, info.PublicFrom)
 	if info.HistoryHidden {
 		from = tx.Head().Seq + 1 // the seq of the join event
 	}
@@ -53,6 +54,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 		Info.Put(tx, info)
 	case said != nil:
 		seq = tx.Emit(said)
+		recordJoin(tx, seq, how, users)
 	}
 	for _, user := range users {
 		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
@@ -93,9 +95,10 @@ func ActiveMembers(v entity.Viewer, users []string) (they []string) {
 // AcquaintedMembers returns the given members who are acquainted with the caller, based on how each
 // joined. Anyone can join an open tribe, so joining that way creates no acquaintances, even if the tribe
 // is closed later. For members who joined a tribe's open group, the check is delegated to the tribe.
+// A group that is or was public is treated like a tribe.
 func AcquaintedMembers(v entity.Viewer, me *pb.Member, users []string) (they []string) {
 	info := Of(v)
-	if info.Type != pb.Conversation_TRIBE && info.ParentId == 0 {
+	if info.Type != pb.Conversation_TRIBE && info.ParentId == 0 && info.PublicFrom == 0 {
 		return users
 	}
 	var unsure []string
@@ -140,6 +143,7 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 	key, m := editOrCreateMember(tx, info, user)
 	m.Role, m.JoinedAt, m.Since = role, tx.Now().UnixMilli(), tx.Head().Seq
 	m.JoinedOrdinal, m.Expelled, m.How = tx.Head().Ordinal, false, how
+	m.ChatDeleted = m.ChatDeleted && info.Type == pb.Conversation_DIRECT // Rejoining lists a deleted group again.
 	m.Added = how == pb.Admission_ADDED && tx.Caller().Key() == ""
 	if m.AddedBy = 0; m.Added {
 		by, _ := Member(tx, tx.Caller().User)
@@ -201,10 +205,14 @@ func RemoveMember(tx *entity.Tx, said entity.Message, user string) {
 		Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_LEFT, UserId: user})
 	}
 	seq := tx.EmitLast(said, key.User)
+	recordExit(tx, seq, said)
 	info := Info.Edit(tx)
 	deactivateMember(tx, info, key, seq)
 	info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 	Info.Put(tx, info)
+	if info.Members == 0 {
+		DropPhoto(tx)
+	}
 }
 
 // MarkExpelled records that user was removed by a moderator, even if they had already left voluntarily.
@@ -252,6 +260,7 @@ func closeAt(m *pb.Member, seq uint64) {
 // ClosePage to update the member rows in batches.
 func Dissolve(tx *entity.Tx, said entity.Message) {
 	ClearAdminLog(tx)
+	DropPhoto(tx)
 	seq := tx.EmitLast(said, entity.Everybody)
 	info := Info.Edit(tx)
 	info.DissolvedAt = seq

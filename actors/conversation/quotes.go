@@ -46,12 +46,12 @@ func IsPoll(c *pb.Content) bool {
 	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollEntityType })
 }
 
-// PersistentText is PlainText without the caption of a view-once image.
+// PersistentText is PlainText without spoilers or the caption of a view-once image.
 func PersistentText(c *pb.Content) string {
 	if c.GetImage().GetOnce() {
 		return ""
 	}
-	return PlainText(c)
+	return PlainText(MaskSpoilers(c))
 }
 
 // excerpt truncates text and collapses it to one line, so that it cannot imitate a message from another

@@ -25,7 +25,7 @@ const (
 		1<<pb.Right_SEE_LOG | 1<<pb.Right_CHANGE_SETTINGS | 1<<pb.Right_MANAGE_ROLES
 )
 
-const lastRight = pb.Right_ADD_TO_ALBUMS
+const lastRight = pb.Right_MENTION_ALL
 
 // describeRight returns right as an error parameter whose text completes "you cannot …".
 func describeRight(right pb.Right_Kind) entity.Label {
@@ -41,7 +41,7 @@ func describeRight(right pb.Right_Kind) entity.Label {
 		pb.Right_COMMENT:         "comment here",
 		pb.Right_INVITE:          "invite users",
 		pb.Right_PIN:             "pin messages",
-		pb.Right_CHANGE_INFO:     "change the name and the announcement",
+		pb.Right_CHANGE_INFO:     "change the name, photo and announcement",
 		pb.Right_APPROVE:         "approve join requests",
 		pb.Right_DELETE_MESSAGES: "delete other members' messages",
 		pb.Right_RESTRICT:        "restrict members",
@@ -51,6 +51,7 @@ func describeRight(right pb.Right_Kind) entity.Label {
 		pb.Right_MANAGE_ROLES:    "manage roles",
 		pb.Right_ORGANISE:        "create events here",
 		pb.Right_ADD_TO_ALBUMS:   "add to albums here",
+		pb.Right_MENTION_ALL:     "mention all members",
 	}[right]
 	return entity.Label{Value: right, Text: text}
 }
@@ -189,7 +190,7 @@ func granted(info *pb.Conversation, m *pb.Member) Rights {
 func rankRights(p *pb.Permissions, rank pb.Role) Rights {
 	rights := defaultRights
 	if rank >= pb.Role_ADMIN {
-		rights |= ModeratorRights
+		rights |= ModeratorRights | 1<<pb.Right_MENTION_ALL
 	} else {
 		rights &^= NewRights(p.GetWithheld()...)
 	}

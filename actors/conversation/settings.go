@@ -2,6 +2,7 @@ package conversation
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -60,8 +61,14 @@ func Validate(p *policy.Policy, info *pb.Conversation) error {
 		return entity.ErrFieldInvalid.With("name", "must not contain control characters")
 	case hasControl(info.Announcement, '\n'):
 		return entity.ErrFieldInvalid.With("announcement", "must not contain control characters except newlines")
+	case info.SlowModeSeconds > maxSlowModeSeconds:
+		return entity.ErrFieldInvalid.With("slow_mode_seconds", "must be at most "+strconv.Itoa(maxSlowModeSeconds))
+	case info.SlowModeSeconds != 0 && info.Type != pb.Conversation_GROUP:
+		return entity.ErrFieldInvalid.With("slow_mode_seconds", "can be set only in a group")
 	case pb.JoinRule_name[int32(info.JoinRule)] == "":
 		return entity.ErrFieldInvalid.With("join_rule", "must be INVITED, OPEN or BY_REQUEST")
+	case info.Username != "" && (info.HistoryHidden || info.JoinRule == pb.JoinRule_INVITED):
+		return errSettingRequiresPrivateChat
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:
 		return entity.ErrFieldInvalid.With("permissions.send", "must be ADMIN or OWNER in a channel")
 	case slices.ContainsFunc(info.Permissions.Withheld, func(r pb.Right_Kind) bool { return NewRights(r)&defaultRights == 0 }):

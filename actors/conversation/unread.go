@@ -137,18 +137,19 @@ func advance(tx *entity.Tx, m *pb.Member, row *pb.ReadMarker, to Position) {
 // Unread returns the number of unread messages of a current member, and how many of them
 // mention the member, each up to MaxUnread. read is the result of ReadPosition.
 func Unread(v *entity.View, m *pb.Member, read Position) (unread, mentions uint32) {
-	after, head := read.Ordinal, v.Head().Ordinal
+	after, head := max(read.Ordinal, m.HiddenOrdinal), v.Head().Ordinal
 	if after >= head {
 		return 0, 0
 	}
 	gone, mentioned := marks{}, marks{}
-	readMarks(v, 0, after, head, gone, nil)
+	readMarks(v, 0, after, head, gone, mentioned)
 	readMarks(v, m.Number, after, head, gone, mentioned)
 	count := head - after - gone.count(after, head, nil)
 	return uint32(min(count, MaxUnread)), uint32(min(mentioned.count(after, head, gone), MaxUnread))
 }
 
-// SetMentioned records whether the message with the given ordinal mentions a member.
+// SetMentioned records whether the message with the given ordinal mentions a member. Member 0 stands for
+// all members.
 func SetMentioned(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 	setMark(tx, member, markMentioned, ordinal, on)
 }

@@ -88,15 +88,6 @@ func formatParam(value any) string {
 	return strings.ToValidUTF8(s, "")
 }
 
-// ParamNames returns the parameters of a declared error, in the order of its message.
-func (e *Error) ParamNames() []string {
-	names := paramPattern.FindAllString(e.Msg, -1)
-	for i, name := range names {
-		names[i] = strings.Trim(name, "{}")
-	}
-	return names
-}
-
 func (e *Error) Error() string { return e.Msg }
 
 // Is makes errors.Is compare reasons, so that a declared error matches the copies that With returns.

@@ -249,7 +249,8 @@
 //     to all of that user's devices. Keep text out of them, and let clients refetch (see folders).
 //   - conversation.RequireMember accepts current members. conversation.RequireReader also accepts
 //     former members, who may read the messages from their membership. Other callers get
-//     conversation.ErrNotFound.
+//     conversation.ErrNotFound. Use conversation.RequireReaderOrVisitor if the non-members of a
+//     public chat need the query to display a message.
 //   - Check a right with conversation.Require or conversation.Can; do not compare ranks.
 //     RequireMember always fails in a comment thread, so only commands that check a right work
 //     there.

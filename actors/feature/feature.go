@@ -39,6 +39,7 @@ import (
 	"kith/actors/feature/polls"
 	"kith/actors/feature/posts"
 	"kith/actors/feature/presence"
+	"kith/actors/feature/previews"
 	"kith/actors/feature/privacy"
 	"kith/actors/feature/profiles"
 	"kith/actors/feature/push"
@@ -49,6 +50,7 @@ import (
 	"kith/actors/feature/saved"
 	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
+	"kith/actors/feature/stickers"
 	"kith/actors/feature/tenants"
 	"kith/actors/feature/terms"
 	"kith/actors/feature/timers"
@@ -79,8 +81,10 @@ var All = []entity.Feature{
 	tribes.Feature,
 	messages.Feature,
 	files.Feature,
+	stickers.Feature,
 	pins.Feature,
 	polls.Feature,
+	previews.Feature,
 	reactions.Feature,
 	push.Feature, // Must precede receipts, which deletes a revoked message's mentions.
 	receipts.Feature,

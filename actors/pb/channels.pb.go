@@ -26,6 +26,7 @@ type CreateChannelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Photo         string                 `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"` // Optional. The ref of an image that the caller has uploaded.
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	Public        bool                   `protobuf:"varint,4,opt,name=public,proto3" json:"public,omitempty"`         // Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery.
 	Signatures    bool                   `protobuf:"varint,5,opt,name=signatures,proto3" json:"signatures,omitempty"` // Shows the author on each post.
@@ -73,6 +74,13 @@ func (x *CreateChannelRequest) GetRequestId() string {
 func (x *CreateChannelRequest) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *CreateChannelRequest) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -748,11 +756,12 @@ var File_actors_feature_channels_channels_proto protoreflect.FileDescriptor
 
 const file_actors_feature_channels_channels_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xaf\x01\n" +
+	"&actors/feature/channels/channels.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xcb\x01\n" +
 	"\x14CreateChannelRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
-	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12&\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12\x1a\n" +
+	"\x05photo\x18\x1e \x01(\tB\x04\xb8\xb5\x18\x04R\x05photo\x12&\n" +
 	"\vdescription\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\vdescription\x12\x16\n" +
 	"\x06public\x18\x04 \x01(\bR\x06public\x12\x1e\n" +
 	"\n" +

@@ -565,6 +565,349 @@ func (*ForgetContactsResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{10}
 }
 
+type ListInvitableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListInvitableRequest) Reset() {
+	*x = ListInvitableRequest{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListInvitableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListInvitableRequest) ProtoMessage() {}
+
+func (x *ListInvitableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListInvitableRequest.ProtoReflect.Descriptor instead.
+func (*ListInvitableRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ListInvitableRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ListInvitableResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Contacts      []*InvitableContact    `protobuf:"bytes,1,rep,name=contacts,proto3" json:"contacts,omitempty"` // Up to 100, one per phone number, in no particular order.
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`     // The cursor for the next page, which even an empty page can have. Empty on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListInvitableResponse) Reset() {
+	*x = ListInvitableResponse{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListInvitableResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListInvitableResponse) ProtoMessage() {}
+
+func (x *ListInvitableResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListInvitableResponse.ProtoReflect.Descriptor instead.
+func (*ListInvitableResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ListInvitableResponse) GetContacts() []*InvitableContact {
+	if x != nil {
+		return x.Contacts
+	}
+	return nil
+}
+
+func (x *ListInvitableResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+// An InvitableContact is an address book entry without a matching user. It has no phone number, because the
+// server stores only a hash.
+type InvitableContact struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	FirstName string                 `protobuf:"bytes,1,opt,name=first_name,json=firstName,proto3" json:"first_name,omitempty"` // As imported.
+	LastName  string                 `protobuf:"bytes,2,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`    // As imported.
+	// How many other users have this number in their address books, rounded down to 0, 3, 6 or 11.
+	MinContacts   uint32 `protobuf:"varint,3,opt,name=min_contacts,json=minContacts,proto3" json:"min_contacts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InvitableContact) Reset() {
+	*x = InvitableContact{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InvitableContact) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InvitableContact) ProtoMessage() {}
+
+func (x *InvitableContact) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InvitableContact.ProtoReflect.Descriptor instead.
+func (*InvitableContact) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *InvitableContact) GetFirstName() string {
+	if x != nil {
+		return x.FirstName
+	}
+	return ""
+}
+
+func (x *InvitableContact) GetLastName() string {
+	if x != nil {
+		return x.LastName
+	}
+	return ""
+}
+
+func (x *InvitableContact) GetMinContacts() uint32 {
+	if x != nil {
+		return x.MinContacts
+	}
+	return 0
+}
+
+type CountImportsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Numbers       []string               `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty"`
+	Delta         int32                  `protobuf:"zigzag32,2,opt,name=delta,proto3" json:"delta,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountImportsRequest) Reset() {
+	*x = CountImportsRequest{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountImportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountImportsRequest) ProtoMessage() {}
+
+func (x *CountImportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountImportsRequest.ProtoReflect.Descriptor instead.
+func (*CountImportsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CountImportsRequest) GetNumbers() []string {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+func (x *CountImportsRequest) GetDelta() int32 {
+	if x != nil {
+		return x.Delta
+	}
+	return 0
+}
+
+type CountImportsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CountImportsResponse) Reset() {
+	*x = CountImportsResponse{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CountImportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CountImportsResponse) ProtoMessage() {}
+
+func (x *CountImportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CountImportsResponse.ProtoReflect.Descriptor instead.
+func (*CountImportsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
+}
+
+type GetImportCountsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shard         string                 `protobuf:"bytes,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Numbers       []string               `protobuf:"bytes,2,rep,name=numbers,proto3" json:"numbers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetImportCountsRequest) Reset() {
+	*x = GetImportCountsRequest{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetImportCountsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetImportCountsRequest) ProtoMessage() {}
+
+func (x *GetImportCountsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetImportCountsRequest.ProtoReflect.Descriptor instead.
+func (*GetImportCountsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *GetImportCountsRequest) GetShard() string {
+	if x != nil {
+		return x.Shard
+	}
+	return ""
+}
+
+func (x *GetImportCountsRequest) GetNumbers() []string {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+type GetImportCountsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Counts        []int32                `protobuf:"varint,1,rep,packed,name=counts,proto3" json:"counts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetImportCountsResponse) Reset() {
+	*x = GetImportCountsResponse{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetImportCountsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetImportCountsResponse) ProtoMessage() {}
+
+func (x *GetImportCountsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetImportCountsResponse.ProtoReflect.Descriptor instead.
+func (*GetImportCountsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *GetImportCountsResponse) GetCounts() []int32 {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
 type LookUpNumbersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Numbers       []string               `protobuf:"bytes,1,rep,name=numbers,proto3" json:"numbers,omitempty"` // If empty, all unmatched numbers are looked up, page by page.
@@ -575,7 +918,7 @@ type LookUpNumbersRequest struct {
 
 func (x *LookUpNumbersRequest) Reset() {
 	*x = LookUpNumbersRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +930,7 @@ func (x *LookUpNumbersRequest) String() string {
 func (*LookUpNumbersRequest) ProtoMessage() {}
 
 func (x *LookUpNumbersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[11]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +943,7 @@ func (x *LookUpNumbersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpNumbersRequest.ProtoReflect.Descriptor instead.
 func (*LookUpNumbersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LookUpNumbersRequest) GetNumbers() []string {
@@ -625,7 +968,7 @@ type LookUpNumbersResponse struct {
 
 func (x *LookUpNumbersResponse) Reset() {
 	*x = LookUpNumbersResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +980,7 @@ func (x *LookUpNumbersResponse) String() string {
 func (*LookUpNumbersResponse) ProtoMessage() {}
 
 func (x *LookUpNumbersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[12]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +993,7 @@ func (x *LookUpNumbersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpNumbersResponse.ProtoReflect.Descriptor instead.
 func (*LookUpNumbersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{19}
 }
 
 type ClearContactsRequest struct {
@@ -662,7 +1005,7 @@ type ClearContactsRequest struct {
 
 func (x *ClearContactsRequest) Reset() {
 	*x = ClearContactsRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +1017,7 @@ func (x *ClearContactsRequest) String() string {
 func (*ClearContactsRequest) ProtoMessage() {}
 
 func (x *ClearContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[13]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +1030,7 @@ func (x *ClearContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearContactsRequest.ProtoReflect.Descriptor instead.
 func (*ClearContactsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClearContactsRequest) GetAfter() uint64 {
@@ -705,7 +1048,7 @@ type ClearContactsResponse struct {
 
 func (x *ClearContactsResponse) Reset() {
 	*x = ClearContactsResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +1060,7 @@ func (x *ClearContactsResponse) String() string {
 func (*ClearContactsResponse) ProtoMessage() {}
 
 func (x *ClearContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[14]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +1073,7 @@ func (x *ClearContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearContactsResponse.ProtoReflect.Descriptor instead.
 func (*ClearContactsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
 }
 
 type UnlinkContactRequest struct {
@@ -743,7 +1086,7 @@ type UnlinkContactRequest struct {
 
 func (x *UnlinkContactRequest) Reset() {
 	*x = UnlinkContactRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +1098,7 @@ func (x *UnlinkContactRequest) String() string {
 func (*UnlinkContactRequest) ProtoMessage() {}
 
 func (x *UnlinkContactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[15]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +1111,7 @@ func (x *UnlinkContactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkContactRequest.ProtoReflect.Descriptor instead.
 func (*UnlinkContactRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UnlinkContactRequest) GetUser() uint64 {
@@ -793,7 +1136,7 @@ type UnlinkContactResponse struct {
 
 func (x *UnlinkContactResponse) Reset() {
 	*x = UnlinkContactResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +1148,7 @@ func (x *UnlinkContactResponse) String() string {
 func (*UnlinkContactResponse) ProtoMessage() {}
 
 func (x *UnlinkContactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[16]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +1161,7 @@ func (x *UnlinkContactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkContactResponse.ProtoReflect.Descriptor instead.
 func (*UnlinkContactResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
 }
 
 type FindNumberRequest struct {
@@ -831,7 +1174,7 @@ type FindNumberRequest struct {
 
 func (x *FindNumberRequest) Reset() {
 	*x = FindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +1186,7 @@ func (x *FindNumberRequest) String() string {
 func (*FindNumberRequest) ProtoMessage() {}
 
 func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[17]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +1199,7 @@ func (x *FindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberRequest.ProtoReflect.Descriptor instead.
 func (*FindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FindNumberRequest) GetNumber() string {
@@ -876,13 +1219,14 @@ func (x *FindNumberRequest) GetOwnNumber() string {
 type FindNumberResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Empty if the number is unregistered or hidden from the caller.
+	NewAccount    bool                   `protobuf:"varint,2,opt,name=new_account,json=newAccount,proto3" json:"new_account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FindNumberResponse) Reset() {
 	*x = FindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +1238,7 @@ func (x *FindNumberResponse) String() string {
 func (*FindNumberResponse) ProtoMessage() {}
 
 func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[18]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +1251,7 @@ func (x *FindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindNumberResponse.ProtoReflect.Descriptor instead.
 func (*FindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FindNumberResponse) GetUserId() string {
@@ -915,6 +1259,13 @@ func (x *FindNumberResponse) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *FindNumberResponse) GetNewAccount() bool {
+	if x != nil {
+		return x.NewAccount
+	}
+	return false
 }
 
 type MayFindNumberRequest struct {
@@ -927,7 +1278,7 @@ type MayFindNumberRequest struct {
 
 func (x *MayFindNumberRequest) Reset() {
 	*x = MayFindNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1290,7 @@ func (x *MayFindNumberRequest) String() string {
 func (*MayFindNumberRequest) ProtoMessage() {}
 
 func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[19]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1303,7 @@ func (x *MayFindNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberRequest.ProtoReflect.Descriptor instead.
 func (*MayFindNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MayFindNumberRequest) GetUserId() string {
@@ -972,13 +1323,14 @@ func (x *MayFindNumberRequest) GetOwnNumber() string {
 type MayFindNumberResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	NewAccount    bool                   `protobuf:"varint,2,opt,name=new_account,json=newAccount,proto3" json:"new_account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MayFindNumberResponse) Reset() {
 	*x = MayFindNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +1342,7 @@ func (x *MayFindNumberResponse) String() string {
 func (*MayFindNumberResponse) ProtoMessage() {}
 
 func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[20]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,12 +1355,19 @@ func (x *MayFindNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayFindNumberResponse.ProtoReflect.Descriptor instead.
 func (*MayFindNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MayFindNumberResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
+	}
+	return false
+}
+
+func (x *MayFindNumberResponse) GetNewAccount() bool {
+	if x != nil {
+		return x.NewAccount
 	}
 	return false
 }
@@ -1024,7 +1383,7 @@ type ClaimNumberRequest struct {
 
 func (x *ClaimNumberRequest) Reset() {
 	*x = ClaimNumberRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1395,7 @@ func (x *ClaimNumberRequest) String() string {
 func (*ClaimNumberRequest) ProtoMessage() {}
 
 func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[21]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1408,7 @@ func (x *ClaimNumberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberRequest.ProtoReflect.Descriptor instead.
 func (*ClaimNumberRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClaimNumberRequest) GetNumber() string {
@@ -1081,7 +1440,7 @@ type ClaimNumberResponse struct {
 
 func (x *ClaimNumberResponse) Reset() {
 	*x = ClaimNumberResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1452,7 @@ func (x *ClaimNumberResponse) String() string {
 func (*ClaimNumberResponse) ProtoMessage() {}
 
 func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[22]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1465,7 @@ func (x *ClaimNumberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNumberResponse.ProtoReflect.Descriptor instead.
 func (*ClaimNumberResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{29}
 }
 
 type NumberLostRequest struct {
@@ -1119,7 +1478,7 @@ type NumberLostRequest struct {
 
 func (x *NumberLostRequest) Reset() {
 	*x = NumberLostRequest{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1490,7 @@ func (x *NumberLostRequest) String() string {
 func (*NumberLostRequest) ProtoMessage() {}
 
 func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[23]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1503,7 @@ func (x *NumberLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostRequest.ProtoReflect.Descriptor instead.
 func (*NumberLostRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NumberLostRequest) GetNumber() string {
@@ -1169,7 +1528,7 @@ type NumberLostResponse struct {
 
 func (x *NumberLostResponse) Reset() {
 	*x = NumberLostResponse{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1540,7 @@ func (x *NumberLostResponse) String() string {
 func (*NumberLostResponse) ProtoMessage() {}
 
 func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[24]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1553,7 @@ func (x *NumberLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberLostResponse.ProtoReflect.Descriptor instead.
 func (*NumberLostResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{31}
 }
 
 // ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
@@ -1208,7 +1567,7 @@ type ContactChanged struct {
 
 func (x *ContactChanged) Reset() {
 	*x = ContactChanged{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1579,7 @@ func (x *ContactChanged) String() string {
 func (*ContactChanged) ProtoMessage() {}
 
 func (x *ContactChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[25]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1592,7 @@ func (x *ContactChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactChanged.ProtoReflect.Descriptor instead.
 func (*ContactChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ContactChanged) GetUserId() string {
@@ -1258,7 +1617,7 @@ type ContactBook struct {
 
 func (x *ContactBook) Reset() {
 	*x = ContactBook{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1629,7 @@ func (x *ContactBook) String() string {
 func (*ContactBook) ProtoMessage() {}
 
 func (x *ContactBook) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[26]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1642,7 @@ func (x *ContactBook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactBook.ProtoReflect.Descriptor instead.
 func (*ContactBook) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ContactBook) GetContacts() uint32 {
@@ -1339,7 +1698,7 @@ type OwnNumber struct {
 
 func (x *OwnNumber) Reset() {
 	*x = OwnNumber{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1710,7 @@ func (x *OwnNumber) String() string {
 func (*OwnNumber) ProtoMessage() {}
 
 func (x *OwnNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[27]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1723,7 @@ func (x *OwnNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnNumber.ProtoReflect.Descriptor instead.
 func (*OwnNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OwnNumber) GetNumber() string {
@@ -1393,7 +1752,7 @@ type NumberHolder struct {
 
 func (x *NumberHolder) Reset() {
 	*x = NumberHolder{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1764,7 @@ func (x *NumberHolder) String() string {
 func (*NumberHolder) ProtoMessage() {}
 
 func (x *NumberHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[28]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1777,7 @@ func (x *NumberHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberHolder.ProtoReflect.Descriptor instead.
 func (*NumberHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NumberHolder) GetUserId() string {
@@ -1442,6 +1801,51 @@ func (x *NumberHolder) GetFrom() int64 {
 	return 0
 }
 
+// An ImportCount is the number of address books that contain a phone number. It does not record their owners.
+type ImportCount struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Count         int32                  `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportCount) Reset() {
+	*x = ImportCount{}
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportCount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportCount) ProtoMessage() {}
+
+func (x *ImportCount) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportCount.ProtoReflect.Descriptor instead.
+func (*ImportCount) Descriptor() ([]byte, []int) {
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *ImportCount) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 // An ImportedContact is an entry from the user's phone address book.
 type ImportedContact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1455,7 +1859,7 @@ type ImportedContact struct {
 
 func (x *ImportedContact) Reset() {
 	*x = ImportedContact{}
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1871,7 @@ func (x *ImportedContact) String() string {
 func (*ImportedContact) ProtoMessage() {}
 
 func (x *ImportedContact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[29]
+	mi := &file_actors_feature_contacts_contacts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1884,7 @@ func (x *ImportedContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedContact.ProtoReflect.Descriptor instead.
 func (*ImportedContact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_contacts_contacts_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ImportedContact) GetFirstName() string {
@@ -1550,7 +1954,26 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x15ForgetContactsRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\"\x18\n" +
-	"\x16ForgetContactsResponse\"F\n" +
+	"\x16ForgetContactsResponse\".\n" +
+	"\x14ListInvitableRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"f\n" +
+	"\x15ListInvitableResponse\x125\n" +
+	"\bcontacts\x18\x01 \x03(\v2\x19.kith.v1.InvitableContactR\bcontacts\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"q\n" +
+	"\x10InvitableContact\x12\x1d\n" +
+	"\n" +
+	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
+	"\tlast_name\x18\x02 \x01(\tR\blastName\x12!\n" +
+	"\fmin_contacts\x18\x03 \x01(\rR\vminContacts\"E\n" +
+	"\x13CountImportsRequest\x12\x18\n" +
+	"\anumbers\x18\x01 \x03(\tR\anumbers\x12\x14\n" +
+	"\x05delta\x18\x02 \x01(\x11R\x05delta\"\x16\n" +
+	"\x14CountImportsResponse\"H\n" +
+	"\x16GetImportCountsRequest\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\tR\x05shard\x12\x18\n" +
+	"\anumbers\x18\x02 \x03(\tR\anumbers\"1\n" +
+	"\x17GetImportCountsResponse\x12\x16\n" +
+	"\x06counts\x18\x01 \x03(\x05R\x06counts\"F\n" +
 	"\x14LookUpNumbersRequest\x12\x18\n" +
 	"\anumbers\x18\x01 \x03(\tR\anumbers\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\"\x17\n" +
@@ -1565,15 +1988,19 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x11FindNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x1d\n" +
 	"\n" +
-	"own_number\x18\x02 \x01(\tR\townNumber\"-\n" +
+	"own_number\x18\x02 \x01(\tR\townNumber\"N\n" +
 	"\x12FindNumberResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"N\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
+	"\vnew_account\x18\x02 \x01(\bR\n" +
+	"newAccount\"N\n" +
 	"\x14MayFindNumberRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
-	"own_number\x18\x02 \x01(\tR\townNumber\")\n" +
+	"own_number\x18\x02 \x01(\tR\townNumber\"J\n" +
 	"\x15MayFindNumberResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"b\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\x12\x1f\n" +
+	"\vnew_account\x18\x02 \x01(\bR\n" +
+	"newAccount\"b\n" +
 	"\x12ClaimNumberRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1b\n" +
@@ -1598,13 +2025,16 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\fNumberHolder\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\tissued_at\x18\x02 \x01(\x03R\bissuedAt\x12\x12\n" +
-	"\x04from\x18\x03 \x01(\x03R\x04from:S\x9a\xb5\x18O\b\xb2\x01\x1a&to let people find you by phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\xe7\x01\n" +
+	"\x04from\x18\x03 \x01(\x03R\x04from:S\x9a\xb5\x18O\b\xb2\x01\x1a&to let people find you by phone number*\x13people/phone_number0\x01@\x01X\x01j\auser_id\"\x93\x01\n" +
+	"\vImportCount\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\x05R\x05count:n\x9a\xb5\x18j\b\xb9\x06\x1aTto suggest whom to invite, by counting the address books that contain a phone number0\x03@\x01J\x01\bR\x06numberX\x01\"\xe7\x01\n" +
 	"\x0fImportedContact\x12\x1d\n" +
 	"\n" +
 	"first_name\x18\x01 \x01(\tR\tfirstName\x12\x1b\n" +
 	"\tlast_name\x18\x02 \x01(\tR\blastName\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\x95\b\n" +
+	"\x05spent\x18\x04 \x01(\bR\x05spent:i\x9a\xb5\x18e\b\xb3\x01\x1a:to find people you know, including those who sign up later*\x13people/address_book0\x01@\x01J\x01\bR\x06numberX\x012\xb9\n" +
+	"\n" +
 	"\bContacts\x12K\n" +
 	"\x04Save\x12\x1b.kith.v1.SaveContactRequest\x1a\x1c.kith.v1.SaveContactResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12S\n" +
 	"\x06Remove\x12\x1d.kith.v1.RemoveContactRequest\x1a\x1e.kith.v1.RemoveContactResponse\"\n" +
@@ -1612,7 +2042,10 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\x04List\x12\x1c.kith.v1.ListContactsRequest\x1a\x1d.kith.v1.ListContactsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06Import\x12\x1e.kith.v1.ImportContactsRequest\x1a\x1f.kith.v1.ImportContactsResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12U\n" +
 	"\x06Forget\x12\x1e.kith.v1.ForgetContactsRequest\x1a\x1f.kith.v1.ForgetContactsResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12S\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12[\n" +
+	"\rListInvitable\x12\x1d.kith.v1.ListInvitableRequest\x1a\x1e.kith.v1.ListInvitableResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12Y\n" +
+	"\fCountImports\x12\x1c.kith.v1.CountImportsRequest\x1a\x1d.kith.v1.CountImportsResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12j\n" +
+	"\x0fGetImportCounts\x12\x1f.kith.v1.GetImportCountsRequest\x1a .kith.v1.GetImportCountsResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x06LookUp\x12\x1d.kith.v1.LookUpNumbersRequest\x1a\x1e.kith.v1.LookUpNumbersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12U\n" +
 	"\x06Unlink\x12\x1d.kith.v1.UnlinkContactRequest\x1a\x1e.kith.v1.UnlinkContactResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12R\n" +
@@ -1623,7 +2056,8 @@ const file_actors_feature_contacts_contacts_proto_rawDesc = "" +
 	"\vClaimNumber\x12\x1b.kith.v1.ClaimNumberRequest\x1a\x1c.kith.v1.ClaimNumberResponse\"\x12\x8a\xb5\x18\x0e\b\x04\x12\x06number(\x01@\x01\x12Q\n" +
 	"\n" +
 	"NumberLost\x12\x1a.kith.v1.NumberLostRequest\x1a\x1b.kith.v1.NumberLostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\xd7\x02\xaa\xb6\x18\xc2\x02\n" +
+	"Tto suggest whom to invite, by counting the address books that contain a phone number\x1a\x99\x01чтобы подсказывать, кого пригласить, по числу адресных книг с этим номером телефона\"N用于统计包含某个电话号码的通讯录数量，以建议邀请对象Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_contacts_contacts_proto_rawDescOnce sync.Once
@@ -1637,72 +2071,87 @@ func file_actors_feature_contacts_contacts_proto_rawDescGZIP() []byte {
 	return file_actors_feature_contacts_contacts_proto_rawDescData
 }
 
-var file_actors_feature_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_actors_feature_contacts_contacts_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_actors_feature_contacts_contacts_proto_goTypes = []any{
-	(*SaveContactRequest)(nil),     // 0: kith.v1.SaveContactRequest
-	(*SaveContactResponse)(nil),    // 1: kith.v1.SaveContactResponse
-	(*RemoveContactRequest)(nil),   // 2: kith.v1.RemoveContactRequest
-	(*RemoveContactResponse)(nil),  // 3: kith.v1.RemoveContactResponse
-	(*ListContactsRequest)(nil),    // 4: kith.v1.ListContactsRequest
-	(*ListContactsResponse)(nil),   // 5: kith.v1.ListContactsResponse
-	(*ImportContactsRequest)(nil),  // 6: kith.v1.ImportContactsRequest
-	(*PhoneContact)(nil),           // 7: kith.v1.PhoneContact
-	(*ImportContactsResponse)(nil), // 8: kith.v1.ImportContactsResponse
-	(*ForgetContactsRequest)(nil),  // 9: kith.v1.ForgetContactsRequest
-	(*ForgetContactsResponse)(nil), // 10: kith.v1.ForgetContactsResponse
-	(*LookUpNumbersRequest)(nil),   // 11: kith.v1.LookUpNumbersRequest
-	(*LookUpNumbersResponse)(nil),  // 12: kith.v1.LookUpNumbersResponse
-	(*ClearContactsRequest)(nil),   // 13: kith.v1.ClearContactsRequest
-	(*ClearContactsResponse)(nil),  // 14: kith.v1.ClearContactsResponse
-	(*UnlinkContactRequest)(nil),   // 15: kith.v1.UnlinkContactRequest
-	(*UnlinkContactResponse)(nil),  // 16: kith.v1.UnlinkContactResponse
-	(*FindNumberRequest)(nil),      // 17: kith.v1.FindNumberRequest
-	(*FindNumberResponse)(nil),     // 18: kith.v1.FindNumberResponse
-	(*MayFindNumberRequest)(nil),   // 19: kith.v1.MayFindNumberRequest
-	(*MayFindNumberResponse)(nil),  // 20: kith.v1.MayFindNumberResponse
-	(*ClaimNumberRequest)(nil),     // 21: kith.v1.ClaimNumberRequest
-	(*ClaimNumberResponse)(nil),    // 22: kith.v1.ClaimNumberResponse
-	(*NumberLostRequest)(nil),      // 23: kith.v1.NumberLostRequest
-	(*NumberLostResponse)(nil),     // 24: kith.v1.NumberLostResponse
-	(*ContactChanged)(nil),         // 25: kith.v1.ContactChanged
-	(*ContactBook)(nil),            // 26: kith.v1.ContactBook
-	(*OwnNumber)(nil),              // 27: kith.v1.OwnNumber
-	(*NumberHolder)(nil),           // 28: kith.v1.NumberHolder
-	(*ImportedContact)(nil),        // 29: kith.v1.ImportedContact
-	(*SavedContact)(nil),           // 30: kith.v1.SavedContact
+	(*SaveContactRequest)(nil),      // 0: kith.v1.SaveContactRequest
+	(*SaveContactResponse)(nil),     // 1: kith.v1.SaveContactResponse
+	(*RemoveContactRequest)(nil),    // 2: kith.v1.RemoveContactRequest
+	(*RemoveContactResponse)(nil),   // 3: kith.v1.RemoveContactResponse
+	(*ListContactsRequest)(nil),     // 4: kith.v1.ListContactsRequest
+	(*ListContactsResponse)(nil),    // 5: kith.v1.ListContactsResponse
+	(*ImportContactsRequest)(nil),   // 6: kith.v1.ImportContactsRequest
+	(*PhoneContact)(nil),            // 7: kith.v1.PhoneContact
+	(*ImportContactsResponse)(nil),  // 8: kith.v1.ImportContactsResponse
+	(*ForgetContactsRequest)(nil),   // 9: kith.v1.ForgetContactsRequest
+	(*ForgetContactsResponse)(nil),  // 10: kith.v1.ForgetContactsResponse
+	(*ListInvitableRequest)(nil),    // 11: kith.v1.ListInvitableRequest
+	(*ListInvitableResponse)(nil),   // 12: kith.v1.ListInvitableResponse
+	(*InvitableContact)(nil),        // 13: kith.v1.InvitableContact
+	(*CountImportsRequest)(nil),     // 14: kith.v1.CountImportsRequest
+	(*CountImportsResponse)(nil),    // 15: kith.v1.CountImportsResponse
+	(*GetImportCountsRequest)(nil),  // 16: kith.v1.GetImportCountsRequest
+	(*GetImportCountsResponse)(nil), // 17: kith.v1.GetImportCountsResponse
+	(*LookUpNumbersRequest)(nil),    // 18: kith.v1.LookUpNumbersRequest
+	(*LookUpNumbersResponse)(nil),   // 19: kith.v1.LookUpNumbersResponse
+	(*ClearContactsRequest)(nil),    // 20: kith.v1.ClearContactsRequest
+	(*ClearContactsResponse)(nil),   // 21: kith.v1.ClearContactsResponse
+	(*UnlinkContactRequest)(nil),    // 22: kith.v1.UnlinkContactRequest
+	(*UnlinkContactResponse)(nil),   // 23: kith.v1.UnlinkContactResponse
+	(*FindNumberRequest)(nil),       // 24: kith.v1.FindNumberRequest
+	(*FindNumberResponse)(nil),      // 25: kith.v1.FindNumberResponse
+	(*MayFindNumberRequest)(nil),    // 26: kith.v1.MayFindNumberRequest
+	(*MayFindNumberResponse)(nil),   // 27: kith.v1.MayFindNumberResponse
+	(*ClaimNumberRequest)(nil),      // 28: kith.v1.ClaimNumberRequest
+	(*ClaimNumberResponse)(nil),     // 29: kith.v1.ClaimNumberResponse
+	(*NumberLostRequest)(nil),       // 30: kith.v1.NumberLostRequest
+	(*NumberLostResponse)(nil),      // 31: kith.v1.NumberLostResponse
+	(*ContactChanged)(nil),          // 32: kith.v1.ContactChanged
+	(*ContactBook)(nil),             // 33: kith.v1.ContactBook
+	(*OwnNumber)(nil),               // 34: kith.v1.OwnNumber
+	(*NumberHolder)(nil),            // 35: kith.v1.NumberHolder
+	(*ImportCount)(nil),             // 36: kith.v1.ImportCount
+	(*ImportedContact)(nil),         // 37: kith.v1.ImportedContact
+	(*SavedContact)(nil),            // 38: kith.v1.SavedContact
 }
 var file_actors_feature_contacts_contacts_proto_depIdxs = []int32{
-	30, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
+	38, // 0: kith.v1.ListContactsResponse.contacts:type_name -> kith.v1.SavedContact
 	7,  // 1: kith.v1.ImportContactsRequest.contacts:type_name -> kith.v1.PhoneContact
-	0,  // 2: kith.v1.Contacts.Save:input_type -> kith.v1.SaveContactRequest
-	2,  // 3: kith.v1.Contacts.Remove:input_type -> kith.v1.RemoveContactRequest
-	4,  // 4: kith.v1.Contacts.List:input_type -> kith.v1.ListContactsRequest
-	6,  // 5: kith.v1.Contacts.Import:input_type -> kith.v1.ImportContactsRequest
-	9,  // 6: kith.v1.Contacts.Forget:input_type -> kith.v1.ForgetContactsRequest
-	11, // 7: kith.v1.Contacts.LookUp:input_type -> kith.v1.LookUpNumbersRequest
-	15, // 8: kith.v1.Contacts.Unlink:input_type -> kith.v1.UnlinkContactRequest
-	13, // 9: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
-	17, // 10: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
-	19, // 11: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
-	21, // 12: kith.v1.Contacts.ClaimNumber:input_type -> kith.v1.ClaimNumberRequest
-	23, // 13: kith.v1.Contacts.NumberLost:input_type -> kith.v1.NumberLostRequest
-	1,  // 14: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
-	3,  // 15: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
-	5,  // 16: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
-	8,  // 17: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
-	10, // 18: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
-	12, // 19: kith.v1.Contacts.LookUp:output_type -> kith.v1.LookUpNumbersResponse
-	16, // 20: kith.v1.Contacts.Unlink:output_type -> kith.v1.UnlinkContactResponse
-	14, // 21: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
-	18, // 22: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
-	20, // 23: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
-	22, // 24: kith.v1.Contacts.ClaimNumber:output_type -> kith.v1.ClaimNumberResponse
-	24, // 25: kith.v1.Contacts.NumberLost:output_type -> kith.v1.NumberLostResponse
-	14, // [14:26] is the sub-list for method output_type
-	2,  // [2:14] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	13, // 2: kith.v1.ListInvitableResponse.contacts:type_name -> kith.v1.InvitableContact
+	0,  // 3: kith.v1.Contacts.Save:input_type -> kith.v1.SaveContactRequest
+	2,  // 4: kith.v1.Contacts.Remove:input_type -> kith.v1.RemoveContactRequest
+	4,  // 5: kith.v1.Contacts.List:input_type -> kith.v1.ListContactsRequest
+	6,  // 6: kith.v1.Contacts.Import:input_type -> kith.v1.ImportContactsRequest
+	9,  // 7: kith.v1.Contacts.Forget:input_type -> kith.v1.ForgetContactsRequest
+	11, // 8: kith.v1.Contacts.ListInvitable:input_type -> kith.v1.ListInvitableRequest
+	14, // 9: kith.v1.Contacts.CountImports:input_type -> kith.v1.CountImportsRequest
+	16, // 10: kith.v1.Contacts.GetImportCounts:input_type -> kith.v1.GetImportCountsRequest
+	18, // 11: kith.v1.Contacts.LookUp:input_type -> kith.v1.LookUpNumbersRequest
+	22, // 12: kith.v1.Contacts.Unlink:input_type -> kith.v1.UnlinkContactRequest
+	20, // 13: kith.v1.Contacts.Clear:input_type -> kith.v1.ClearContactsRequest
+	24, // 14: kith.v1.Contacts.Find:input_type -> kith.v1.FindNumberRequest
+	26, // 15: kith.v1.Contacts.MayFind:input_type -> kith.v1.MayFindNumberRequest
+	28, // 16: kith.v1.Contacts.ClaimNumber:input_type -> kith.v1.ClaimNumberRequest
+	30, // 17: kith.v1.Contacts.NumberLost:input_type -> kith.v1.NumberLostRequest
+	1,  // 18: kith.v1.Contacts.Save:output_type -> kith.v1.SaveContactResponse
+	3,  // 19: kith.v1.Contacts.Remove:output_type -> kith.v1.RemoveContactResponse
+	5,  // 20: kith.v1.Contacts.List:output_type -> kith.v1.ListContactsResponse
+	8,  // 21: kith.v1.Contacts.Import:output_type -> kith.v1.ImportContactsResponse
+	10, // 22: kith.v1.Contacts.Forget:output_type -> kith.v1.ForgetContactsResponse
+	12, // 23: kith.v1.Contacts.ListInvitable:output_type -> kith.v1.ListInvitableResponse
+	15, // 24: kith.v1.Contacts.CountImports:output_type -> kith.v1.CountImportsResponse
+	17, // 25: kith.v1.Contacts.GetImportCounts:output_type -> kith.v1.GetImportCountsResponse
+	19, // 26: kith.v1.Contacts.LookUp:output_type -> kith.v1.LookUpNumbersResponse
+	23, // 27: kith.v1.Contacts.Unlink:output_type -> kith.v1.UnlinkContactResponse
+	21, // 28: kith.v1.Contacts.Clear:output_type -> kith.v1.ClearContactsResponse
+	25, // 29: kith.v1.Contacts.Find:output_type -> kith.v1.FindNumberResponse
+	27, // 30: kith.v1.Contacts.MayFind:output_type -> kith.v1.MayFindNumberResponse
+	29, // 31: kith.v1.Contacts.ClaimNumber:output_type -> kith.v1.ClaimNumberResponse
+	31, // 32: kith.v1.Contacts.NumberLost:output_type -> kith.v1.NumberLostResponse
+	18, // [18:33] is the sub-list for method output_type
+	3,  // [3:18] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_contacts_contacts_proto_init() }
@@ -1718,7 +2167,7 @@ func file_actors_feature_contacts_contacts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_contacts_contacts_proto_rawDesc), len(file_actors_feature_contacts_contacts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

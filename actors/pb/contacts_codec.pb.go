@@ -109,6 +109,74 @@ func (m *ForgetContactsResponse) CloneVT() *ForgetContactsResponse {
 	return ProtoClone(m).(*ForgetContactsResponse)
 }
 
+func (m *ListInvitableRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListInvitableRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListInvitableRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListInvitableRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListInvitableRequest) CloneVT() *ListInvitableRequest {
+	return ProtoClone(m).(*ListInvitableRequest)
+}
+
+func (m *ListInvitableResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListInvitableResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListInvitableResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListInvitableResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListInvitableResponse) CloneVT() *ListInvitableResponse {
+	return ProtoClone(m).(*ListInvitableResponse)
+}
+
+func (m *InvitableContact) SizeVT() int                { return ProtoSize(m) }
+func (m *InvitableContact) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *InvitableContact) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *InvitableContact) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *InvitableContact) CloneVT() *InvitableContact { return ProtoClone(m).(*InvitableContact) }
+
+func (m *CountImportsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CountImportsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CountImportsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CountImportsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CountImportsRequest) CloneVT() *CountImportsRequest {
+	return ProtoClone(m).(*CountImportsRequest)
+}
+
+func (m *CountImportsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CountImportsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CountImportsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CountImportsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CountImportsResponse) CloneVT() *CountImportsResponse {
+	return ProtoClone(m).(*CountImportsResponse)
+}
+
+func (m *GetImportCountsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetImportCountsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetImportCountsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GetImportCountsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetImportCountsRequest) CloneVT() *GetImportCountsRequest {
+	return ProtoClone(m).(*GetImportCountsRequest)
+}
+
+func (m *GetImportCountsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetImportCountsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetImportCountsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GetImportCountsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetImportCountsResponse) CloneVT() *GetImportCountsResponse {
+	return ProtoClone(m).(*GetImportCountsResponse)
+}
+
 func (m *LookUpNumbersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *LookUpNumbersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *LookUpNumbersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -270,6 +338,12 @@ func (m *NumberHolder) MarshalVT() ([]byte, error)                   { return Pr
 func (m *NumberHolder) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *NumberHolder) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *NumberHolder) CloneVT() *NumberHolder                       { return ProtoClone(m).(*NumberHolder) }
+
+func (m *ImportCount) SizeVT() int                                  { return ProtoSize(m) }
+func (m *ImportCount) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *ImportCount) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *ImportCount) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *ImportCount) CloneVT() *ImportCount                        { return ProtoClone(m).(*ImportCount) }
 
 func (m *ImportedContact) SizeVT() int                { return ProtoSize(m) }
 func (m *ImportedContact) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

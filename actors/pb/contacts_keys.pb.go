@@ -3,6 +3,25 @@
 
 package pb
 
+// ImportCountKey is the key of a row of ImportCount.
+type ImportCountKey struct {
+	Number string
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (ImportCountKey) Row() *ImportCount { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k ImportCountKey) AppendTo(b Key) Key {
+	return b.Str(k.Number)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (ImportCountKey) TakeFrom(b Key) (k ImportCountKey, rest Key) {
+	k.Number, b = b.TakeStr()
+	return k, b
+}
+
 // ImportedContactKey is the key of a row of ImportedContact.
 type ImportedContactKey struct {
 	Number string

@@ -196,7 +196,7 @@ const (
 	Right_COMMENT          Right_Kind = 9 // Comment on posts.
 	Right_INVITE           Right_Kind = 10
 	Right_PIN              Right_Kind = 11
-	Right_CHANGE_INFO      Right_Kind = 12 // Change the name and the announcement.
+	Right_CHANGE_INFO      Right_Kind = 12 // Change the name, photo and announcement.
 	// Approve or decline join requests. The admin rank grants the rights from APPROVE to MANAGE_ROLES.
 	Right_APPROVE         Right_Kind = 13
 	Right_DELETE_MESSAGES Right_Kind = 14 // Delete other members' messages. In a tribe, also delete posts and comments, and handle reports.
@@ -210,6 +210,8 @@ const (
 	// Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
 	// unless an admin turns it off.
 	Right_ADD_TO_ALBUMS Right_Kind = 21
+	// Mention all members of a group with a "mention_all" text entity. The admin rank grants this right.
+	Right_MENTION_ALL Right_Kind = 22
 )
 
 // Enum value maps for Right_Kind.
@@ -237,6 +239,7 @@ var (
 		19: "MANAGE_ROLES",
 		20: "ORGANISE",
 		21: "ADD_TO_ALBUMS",
+		22: "MENTION_ALL",
 	}
 	Right_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -261,6 +264,7 @@ var (
 		"MANAGE_ROLES":     19,
 		"ORGANISE":         20,
 		"ADD_TO_ALBUMS":    21,
+		"MENTION_ALL":      22,
 	}
 )
 
@@ -888,6 +892,10 @@ type Member struct {
 	// The seq up to which a ban can skip searching for the member's messages, either because the member
 	// joined later or because an earlier ban already deletes them.
 	Cleared       uint64 `protobuf:"varint,17,opt,name=cleared,proto3" json:"cleared,omitempty"`
+	HiddenThrough uint64 `protobuf:"varint,18,opt,name=hidden_through,json=hiddenThrough,proto3" json:"hidden_through,omitempty"` // The member cleared the history up to this seq, for themselves only.
+	HiddenOrdinal uint64 `protobuf:"varint,19,opt,name=hidden_ordinal,json=hiddenOrdinal,proto3" json:"hidden_ordinal,omitempty"` // The message count at hidden_through.
+	ChatDeleted   bool   `protobuf:"varint,20,opt,name=chat_deleted,json=chatDeleted,proto3" json:"chat_deleted,omitempty"`       // Whether the member also removed the chat from their list when they last cleared it.
+	LastSentAt    int64  `protobuf:"varint,21,opt,name=last_sent_at,json=lastSentAt,proto3" json:"last_sent_at,omitempty"`        // When the member last sent a message in slow mode, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1041,6 +1049,34 @@ func (x *Member) GetCleared() uint64 {
 	return 0
 }
 
+func (x *Member) GetHiddenThrough() uint64 {
+	if x != nil {
+		return x.HiddenThrough
+	}
+	return 0
+}
+
+func (x *Member) GetHiddenOrdinal() uint64 {
+	if x != nil {
+		return x.HiddenOrdinal
+	}
+	return 0
+}
+
+func (x *Member) GetChatDeleted() bool {
+	if x != nil {
+		return x.ChatDeleted
+	}
+	return false
+}
+
+func (x *Member) GetLastSentAt() int64 {
+	if x != nil {
+		return x.LastSentAt
+	}
+	return 0
+}
+
 // CurrentMember indexes the current members, so that computing an event's audience does not have to scan
 // former members.
 type CurrentMember struct {
@@ -1189,6 +1225,8 @@ type Conversation struct {
 	JoinRule      JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	Name          string                 `protobuf:"bytes,8,opt,name=name,proto3" json:"name,omitempty"`
 	Announcement  string                 `protobuf:"bytes,9,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	Photo         string                 `protobuf:"bytes,40,opt,name=photo,proto3" json:"photo,omitempty"`                     // The file ref of a group's or channel's photo.
+	PhotoBy       uint32                 `protobuf:"varint,41,opt,name=photo_by,json=photoBy,proto3" json:"photo_by,omitempty"` // The member number of the photo's uploader.
 	// Whether events are sent only to subscribed clients because there are too many members for fan-out. The
 	// flag is set above one member count and cleared below a lower one.
 	Large      bool   `protobuf:"varint,10,opt,name=large,proto3" json:"large,omitempty"`
@@ -1218,15 +1256,22 @@ type Conversation struct {
 	ParentId          uint64                  `protobuf:"varint,27,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                          // The tribe that contains this group, or the tribe or page that contains this thread's post, or 0.
 	Post              uint64                  `protobuf:"varint,28,opt,name=post,proto3" json:"post,omitempty"`                                                  // For a thread, the seq of its post.
 	Visibility        Conversation_Visibility `protobuf:"varint,29,opt,name=visibility,proto3,enum=kith.v1.Conversation_Visibility" json:"visibility,omitempty"` // Set only for tribes.
-	Frozen            bool                    `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                                              // Whether the tribe is dissolved but in its grace period, when it can still be read and moderated.
-	LastRole          uint32                  `protobuf:"varint,31,opt,name=last_role,json=lastRole,proto3" json:"last_role,omitempty"`                          // The most recently allocated custom role ID.
-	LastLink          uint32                  `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"`                          // The most recently allocated invite link ID.
+	Username          string                  `protobuf:"bytes,44,opt,name=username,proto3" json:"username,omitempty"`                                           // The username of a public group or channel. Empty while it is private.
+	// The seq at which the chat last became public, or 0. Visitors and later members cannot read earlier
+	// events, even after the chat becomes private again.
+	PublicFrom uint64 `protobuf:"varint,45,opt,name=public_from,json=publicFrom,proto3" json:"public_from,omitempty"`
+	Frozen     bool   `protobuf:"varint,30,opt,name=frozen,proto3" json:"frozen,omitempty"`                     // Whether the tribe is dissolved but in its grace period, when it can still be read and moderated.
+	LastRole   uint32 `protobuf:"varint,31,opt,name=last_role,json=lastRole,proto3" json:"last_role,omitempty"` // The most recently allocated custom role ID.
+	LastLink   uint32 `protobuf:"varint,32,opt,name=last_link,json=lastLink,proto3" json:"last_link,omitempty"` // The most recently allocated invite link ID.
 	// The numbers of all members whose custom roles grant a moderator right. The list may also contain
 	// former moderators.
-	Moderators    []uint32 `protobuf:"varint,33,rep,packed,name=moderators,proto3" json:"moderators,omitempty"`
-	Assistant     string   `protobuf:"bytes,34,opt,name=assistant,proto3" json:"assistant,omitempty"` // In a direct conversation with an assistant, the assistant's user ID.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Moderators      []uint32 `protobuf:"varint,33,rep,packed,name=moderators,proto3" json:"moderators,omitempty"`
+	Assistant       string   `protobuf:"bytes,34,opt,name=assistant,proto3" json:"assistant,omitempty"`                                       // In a direct conversation with an assistant, the assistant's user ID.
+	SlowModeSeconds uint32   `protobuf:"varint,35,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages. Zero turns off slow mode.
+	HiddenThrough   uint64   `protobuf:"varint,36,opt,name=hidden_through,json=hiddenThrough,proto3" json:"hidden_through,omitempty"`         // The highest hidden_through of any member.
+	MentionedAllAt  int64    `protobuf:"varint,37,opt,name=mentioned_all_at,json=mentionedAllAt,proto3" json:"mentioned_all_at,omitempty"`    // When all members of a large group were last mentioned, in Unix milliseconds.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Conversation) Reset() {
@@ -1320,6 +1365,20 @@ func (x *Conversation) GetAnnouncement() string {
 		return x.Announcement
 	}
 	return ""
+}
+
+func (x *Conversation) GetPhoto() string {
+	if x != nil {
+		return x.Photo
+	}
+	return ""
+}
+
+func (x *Conversation) GetPhotoBy() uint32 {
+	if x != nil {
+		return x.PhotoBy
+	}
+	return 0
 }
 
 func (x *Conversation) GetLarge() bool {
@@ -1455,6 +1514,20 @@ func (x *Conversation) GetVisibility() Conversation_Visibility {
 	return Conversation_VISIBILITY_UNSPECIFIED
 }
 
+func (x *Conversation) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *Conversation) GetPublicFrom() uint64 {
+	if x != nil {
+		return x.PublicFrom
+	}
+	return 0
+}
+
 func (x *Conversation) GetFrozen() bool {
 	if x != nil {
 		return x.Frozen
@@ -1490,13 +1563,34 @@ func (x *Conversation) GetAssistant() string {
 	return ""
 }
 
+func (x *Conversation) GetSlowModeSeconds() uint32 {
+	if x != nil {
+		return x.SlowModeSeconds
+	}
+	return 0
+}
+
+func (x *Conversation) GetHiddenThrough() uint64 {
+	if x != nil {
+		return x.HiddenThrough
+	}
+	return 0
+}
+
+func (x *Conversation) GetMentionedAllAt() int64 {
+	if x != nil {
+		return x.MentionedAllAt
+	}
+	return 0
+}
+
 // Permissions sets the minimum rank for each action. ROLE_UNSPECIFIED keeps the current value in an
 // update, and selects the default in a new group.
 type Permissions struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Send       Role                   `protobuf:"varint,1,opt,name=send,proto3,enum=kith.v1.Role" json:"send,omitempty"`                               // Who can send messages. Defaults to MEMBER.
 	Invite     Role                   `protobuf:"varint,2,opt,name=invite,proto3,enum=kith.v1.Role" json:"invite,omitempty"`                           // Who can invite users. Defaults to MEMBER.
-	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Who can change the name and the announcement. Defaults to ADMIN.
+	ChangeInfo Role                   `protobuf:"varint,3,opt,name=change_info,json=changeInfo,proto3,enum=kith.v1.Role" json:"change_info,omitempty"` // Who can change the name, photo and announcement. Defaults to ADMIN.
 	// Who can pin messages. Defaults to ADMIN. In a direct conversation, both users can pin.
 	Pin Role `protobuf:"varint,4,opt,name=pin,proto3,enum=kith.v1.Role" json:"pin,omitempty"`
 	// Rights that ordinary members lack unless a custom role grants them. Admins are not affected. Valid
@@ -1824,8 +1918,8 @@ var File_actors_conversation_conversation_proto protoreflect.FileDescriptor
 
 const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\n" +
-	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xde\x02\n" +
-	"\x05Right\"\xd4\x02\n" +
+	"&actors/conversation/conversation.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xef\x02\n" +
+	"\x05Right\"\xe5\x02\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SEND\x10\x01\x12\x0f\n" +
@@ -1854,7 +1948,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x0fCHANGE_SETTINGS\x10\x12\x12\x10\n" +
 	"\fMANAGE_ROLES\x10\x13\x12\f\n" +
 	"\bORGANISE\x10\x14\x12\x11\n" +
-	"\rADD_TO_ALBUMS\x10\x15\"\xa0\x01\n" +
+	"\rADD_TO_ALBUMS\x10\x15\x12\x0f\n" +
+	"\vMENTION_ALL\x10\x16\"\xa0\x01\n" +
 	"\n" +
 	"CustomRole\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
@@ -1883,7 +1978,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x92\xb5\x18\x06\b(\x10\x02\x18\x01\"8\n" +
 	"\bInterval\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\xb7\x05\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\xd0\x06\n" +
 	"\x06Member\x12\x1c\n" +
 	"\x06number\x18\x01 \x01(\rB\x04\xb0\xb5\x18\x01R\x06number\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12!\n" +
@@ -1902,15 +1997,19 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\flapsed_roles\x18\x0e \x03(\rB\x04\xb0\xb5\x18\x01R\vlapsedRoles\x12\x14\n" +
 	"\x05title\x18\x0f \x01(\tR\x05title\x12\x18\n" +
 	"\x04link\x18\x10 \x01(\rB\x04\xb0\xb5\x18\x01R\x04link\x12\x1e\n" +
-	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
+	"\acleared\x18\x11 \x01(\x04B\x04\xb0\xb5\x18\x01R\acleared\x12%\n" +
+	"\x0ehidden_through\x18\x12 \x01(\x04R\rhiddenThrough\x12+\n" +
+	"\x0ehidden_ordinal\x18\x13 \x01(\x04B\x04\xb0\xb5\x18\x01R\rhiddenOrdinal\x12!\n" +
+	"\fchat_deleted\x18\x14 \x01(\bR\vchatDeleted\x12 \n" +
+	"\flast_sent_at\x18\x15 \x01(\x03R\n" +
+	"lastSentAt:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\rCurrentMember\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:b\x9a\xb5\x18^\b\x14\x1a2to deliver messages and updates to current members*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\\\n" +
 	"\x05Staff:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xf0\n" +
-	"\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe7\f\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -1923,6 +2022,8 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x12\n" +
 	"\x04name\x18\b \x01(\tR\x04name\x12\"\n" +
 	"\fannouncement\x18\t \x01(\tR\fannouncement\x12\x14\n" +
+	"\x05photo\x18( \x01(\tR\x05photo\x12\x1f\n" +
+	"\bphoto_by\x18) \x01(\rB\x04\xb0\xb5\x18\x01R\aphotoBy\x12\x14\n" +
 	"\x05large\x18\n" +
 	" \x01(\bR\x05large\x12\x1f\n" +
 	"\vlatest_from\x18\v \x01(\x04R\n" +
@@ -1947,14 +2048,20 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x04post\x18\x1c \x01(\x04R\x04post\x12@\n" +
 	"\n" +
 	"visibility\x18\x1d \x01(\x0e2 .kith.v1.Conversation.VisibilityR\n" +
-	"visibility\x12\x16\n" +
+	"visibility\x12\x1a\n" +
+	"\busername\x18, \x01(\tR\busername\x12%\n" +
+	"\vpublic_from\x18- \x01(\x04B\x04\xb0\xb5\x18\x01R\n" +
+	"publicFrom\x12\x16\n" +
 	"\x06frozen\x18\x1e \x01(\bR\x06frozen\x12\x1b\n" +
 	"\tlast_role\x18\x1f \x01(\rR\blastRole\x12\x1b\n" +
 	"\tlast_link\x18  \x01(\rR\blastLink\x12\x1e\n" +
 	"\n" +
 	"moderators\x18! \x03(\rR\n" +
 	"moderators\x12\x1c\n" +
-	"\tassistant\x18\" \x01(\tR\tassistant\"v\n" +
+	"\tassistant\x18\" \x01(\tR\tassistant\x12*\n" +
+	"\x11slow_mode_seconds\x18# \x01(\rR\x0fslowModeSeconds\x12%\n" +
+	"\x0ehidden_through\x18$ \x01(\x04R\rhiddenThrough\x12(\n" +
+	"\x10mentioned_all_at\x18% \x01(\x03R\x0ementionedAllAt\"v\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -2011,7 +2118,10 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\aINVITED\x10\x01\x12\b\n" +
 	"\x04OPEN\x10\x02\x12\x0e\n" +
 	"\n" +
-	"BY_REQUEST\x10\x03B\x14\xa0\xb6\x18\x01Z\x0ekith/actors/pbb\x06proto3"
+	"BY_REQUEST\x10\x03B\xe9\x01\xa0\xb6\x18\x01\xaa\xb6\x18N\n" +
+	"\x0ehidden through\x1a\"история очищена до\"\x18聊天记录已清空至\xaa\xb6\x184\n" +
+	"\fchat deleted\x1a\x13чат удалён\"\x0f聊天已删除\xaa\xb6\x18G\n" +
+	"\flast sent at\x1a#последняя отправка\"\x12上次发送时间Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_conversation_conversation_proto_rawDescOnce sync.Once

@@ -194,6 +194,10 @@ func (m *Member) CloneVT() *Member {
 	r.Title = m.Title
 	r.Link = m.Link
 	r.Cleared = m.Cleared
+	r.HiddenThrough = m.HiddenThrough
+	r.HiddenOrdinal = m.HiddenOrdinal
+	r.ChatDeleted = m.ChatDeleted
+	r.LastSentAt = m.LastSentAt
 	if rhs := m.Readable; rhs != nil {
 		tmpContainer := make([]*Interval, len(rhs))
 		for k, v := range rhs {
@@ -287,6 +291,8 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.JoinRule = m.JoinRule
 	r.Name = m.Name
 	r.Announcement = m.Announcement
+	r.Photo = m.Photo
+	r.PhotoBy = m.PhotoBy
 	r.Large = m.Large
 	r.LatestFrom = m.LatestFrom
 	r.DissolvedAt = m.DissolvedAt
@@ -303,10 +309,15 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.ParentId = m.ParentId
 	r.Post = m.Post
 	r.Visibility = m.Visibility
+	r.Username = m.Username
+	r.PublicFrom = m.PublicFrom
 	r.Frozen = m.Frozen
 	r.LastRole = m.LastRole
 	r.LastLink = m.LastLink
 	r.Assistant = m.Assistant
+	r.SlowModeSeconds = m.SlowModeSeconds
+	r.HiddenThrough = m.HiddenThrough
+	r.MentionedAllAt = m.MentionedAllAt
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -885,6 +896,39 @@ func (m *Member) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LastSentAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LastSentAt))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa8
+	}
+	if m.ChatDeleted {
+		i--
+		if m.ChatDeleted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
+	}
+	if m.HiddenOrdinal != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.HiddenOrdinal))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x98
+	}
+	if m.HiddenThrough != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.HiddenThrough))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
+	}
 	if m.Cleared != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Cleared))
 		i--
@@ -1178,6 +1222,59 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.PublicFrom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PublicFrom))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xe8
+	}
+	if len(m.Username) > 0 {
+		i -= len(m.Username)
+		copy(dAtA[i:], m.Username)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Username)))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xe2
+	}
+	if m.PhotoBy != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PhotoBy))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc8
+	}
+	if len(m.Photo) > 0 {
+		i -= len(m.Photo)
+		copy(dAtA[i:], m.Photo)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Photo)))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc2
+	}
+	if m.MentionedAllAt != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MentionedAllAt))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xa8
+	}
+	if m.HiddenThrough != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.HiddenThrough))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xa0
+	}
+	if m.SlowModeSeconds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SlowModeSeconds))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x98
 	}
 	if len(m.Assistant) > 0 {
 		i -= len(m.Assistant)
@@ -1967,6 +2064,18 @@ func (m *Member) SizeVT() (n int) {
 	if m.Cleared != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Cleared))
 	}
+	if m.HiddenThrough != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.HiddenThrough))
+	}
+	if m.HiddenOrdinal != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.HiddenOrdinal))
+	}
+	if m.ChatDeleted {
+		n += 3
+	}
+	if m.LastSentAt != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.LastSentAt))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2135,6 +2244,29 @@ func (m *Conversation) SizeVT() (n int) {
 	l = len(m.Assistant)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.SlowModeSeconds != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SlowModeSeconds))
+	}
+	if m.HiddenThrough != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.HiddenThrough))
+	}
+	if m.MentionedAllAt != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.MentionedAllAt))
+	}
+	l = len(m.Photo)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.PhotoBy != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.PhotoBy))
+	}
+	l = len(m.Username)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.PublicFrom != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.PublicFrom))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3619,6 +3751,83 @@ func (m *Member) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HiddenThrough", wireType)
+			}
+			m.HiddenThrough = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.HiddenThrough |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 19:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HiddenOrdinal", wireType)
+			}
+			m.HiddenOrdinal = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.HiddenOrdinal |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 20:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ChatDeleted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ChatDeleted = bool(v != 0)
+		case 21:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LastSentAt", wireType)
+			}
+			m.LastSentAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.LastSentAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4779,6 +4988,165 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Assistant = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 35:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SlowModeSeconds", wireType)
+			}
+			m.SlowModeSeconds = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SlowModeSeconds |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 36:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HiddenThrough", wireType)
+			}
+			m.HiddenThrough = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.HiddenThrough |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 37:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MentionedAllAt", wireType)
+			}
+			m.MentionedAllAt = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MentionedAllAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 40:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Photo", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Photo = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 41:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PhotoBy", wireType)
+			}
+			m.PhotoBy = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PhotoBy |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 44:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Username", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Username = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 45:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PublicFrom", wireType)
+			}
+			m.PublicFrom = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PublicFrom |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

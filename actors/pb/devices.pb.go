@@ -210,7 +210,9 @@ type ConnectDeviceRequest struct {
 	// The verified phone number in the token, without the plus sign. Zero if absent.
 	PhoneNumber uint64 `protobuf:"varint,7,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
 	// True if this server issued the token. Such tokens belong to existing users, and never create one.
-	OwnToken      bool `protobuf:"varint,8,opt,name=own_token,json=ownToken,proto3" json:"own_token,omitempty"`
+	OwnToken      bool   `protobuf:"varint,8,opt,name=own_token,json=ownToken,proto3" json:"own_token,omitempty"`
+	NetworkType   string `protobuf:"bytes,9,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string `protobuf:"bytes,10,opt,name=carrier,proto3" json:"carrier,omitempty"`                           // The mobile carrier, as reported by the app.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -299,6 +301,20 @@ func (x *ConnectDeviceRequest) GetOwnToken() bool {
 		return x.OwnToken
 	}
 	return false
+}
+
+func (x *ConnectDeviceRequest) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *ConnectDeviceRequest) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
+	}
+	return ""
 }
 
 type ConnectDeviceResponse struct {
@@ -451,6 +467,8 @@ type DeviceItem struct {
 	AddedAt       int64                  `protobuf:"varint,6,opt,name=added_at,json=addedAt,proto3" json:"added_at,omitempty"`             // Unix milliseconds.
 	ConnectedAt   int64                  `protobuf:"varint,7,opt,name=connected_at,json=connectedAt,proto3" json:"connected_at,omitempty"` // Unix milliseconds, rounded down to the hour.
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                                   // The city in which the device signed in, if known.
+	NetworkType   string                 `protobuf:"bytes,9,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"`  // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string                 `protobuf:"bytes,10,opt,name=carrier,proto3" json:"carrier,omitempty"`                            // The mobile carrier, as reported by the app.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -537,6 +555,20 @@ func (x *DeviceItem) GetConnectedAt() int64 {
 func (x *DeviceItem) GetCity() string {
 	if x != nil {
 		return x.City
+	}
+	return ""
+}
+
+func (x *DeviceItem) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *DeviceItem) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
 	}
 	return ""
 }
@@ -959,7 +991,9 @@ type Device struct {
 	City     string `protobuf:"bytes,9,opt,name=city,proto3" json:"city,omitempty"`   // The city in which the device signed in, if known.
 	// True if the device exceeds a device limit. It evicts another device only when it connects after
 	// becoming trusted.
-	Extra         bool `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
+	Extra         bool   `protobuf:"varint,10,opt,name=extra,proto3" json:"extra,omitempty"`
+	NetworkType   string `protobuf:"bytes,11,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string `protobuf:"bytes,12,opt,name=carrier,proto3" json:"carrier,omitempty"`                            // The mobile carrier, as reported by the app.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1062,6 +1096,20 @@ func (x *Device) GetExtra() bool {
 		return x.Extra
 	}
 	return false
+}
+
+func (x *Device) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *Device) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
+	}
+	return ""
 }
 
 // A Login identifies a device's current refresh token. The token cannot be derived from it.
@@ -1258,7 +1306,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
 	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\x12#\n" +
 	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x15\n" +
-	"\x06run_by\x18\x04 \x01(\tR\x05runBy\"\xdc\x01\n" +
+	"\x06run_by\x18\x04 \x01(\tR\x05runBy\"\x99\x02\n" +
 	"\x14ConnectDeviceRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1268,14 +1316,17 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\n" +
 	"birth_date\x18\x06 \x01(\rR\tbirthDate\x12!\n" +
 	"\fphone_number\x18\a \x01(\x04R\vphoneNumber\x12\x1b\n" +
-	"\town_token\x18\b \x01(\bR\bownToken\"\x93\x01\n" +
+	"\town_token\x18\b \x01(\bR\bownToken\x12!\n" +
+	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\n" +
+	" \x01(\tR\acarrier\"\x93\x01\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
 	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12.\n" +
 	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x03\x10\x04\"\x14\n" +
 	"\x12ListDevicesRequest\"D\n" +
 	"\x13ListDevicesResponse\x12-\n" +
-	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\xc5\x01\n" +
+	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\x82\x02\n" +
 	"\n" +
 	"DeviceItem\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x14\n" +
@@ -1285,7 +1336,10 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x03app\x18\x05 \x01(\tR\x03app\x12\x19\n" +
 	"\badded_at\x18\x06 \x01(\x03R\aaddedAt\x12!\n" +
 	"\fconnected_at\x18\a \x01(\x03R\vconnectedAt\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"~\n" +
+	"\x04city\x18\b \x01(\tR\x04city\x12!\n" +
+	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\n" +
+	" \x01(\tR\acarrier\"~\n" +
 	"\x14SignOutDeviceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1d\n" +
@@ -1315,7 +1369,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\ftoken_reused\x18\x05 \x01(\bR\vtokenReused:\n" +
 	"\x92\xb5\x18\x06\bS\x10\x02\x18\x01\"\x1c\n" +
 	"\x0eUserRestricted:\n" +
-	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xe7\x02\n" +
+	"\x92\xb5\x18\x06\bT\x10\x02\x18\x01\"\xa4\x03\n" +
 	"\x06Device\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1327,7 +1381,9 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x05login\x18\b \x01(\v2\x0e.kith.v1.LoginB\x04\xb0\xb5\x18\x01R\x05login\x12\x12\n" +
 	"\x04city\x18\t \x01(\tR\x04city\x12\x1a\n" +
 	"\x05extra\x18\n" +
-	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra:\\\x9a\xb5\x18X\b)\x1a to show where you’re signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
+	" \x01(\bB\x04\xb0\xb5\x18\x01R\x05extra\x12!\n" +
+	"\fnetwork_type\x18\v \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\f \x01(\tR\acarrier:\\\x9a\xb5\x18X\b)\x1a to show where you’re signed in*\adevices0\x01@\x01J\x01\bR\x06deviceX\x01b\n" +
 	"device_ttlr\fconnected_at\"\x87\x01\n" +
 	"\x05Login\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1c\n" +

@@ -1824,6 +1824,8 @@ type SyncHiddenRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`                         // As in MessagesHidden.
+	DeleteChat     bool                   `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"` // As in ClearHistoryRequest.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1870,6 +1872,20 @@ func (x *SyncHiddenRequest) GetSeqs() []uint64 {
 		return x.Seqs
 	}
 	return nil
+}
+
+func (x *SyncHiddenRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *SyncHiddenRequest) GetDeleteChat() bool {
+	if x != nil {
+		return x.DeleteChat
+	}
+	return false
 }
 
 type SyncHiddenResponse struct {
@@ -2124,6 +2140,7 @@ type MessagesHidden struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seqs           []uint64               `protobuf:"varint,2,rep,packed,name=seqs,proto3" json:"seqs,omitempty"`
+	Through        uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"` // If set, the user cleared the history: delete all messages up to and including this seq.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2170,6 +2187,13 @@ func (x *MessagesHidden) GetSeqs() []uint64 {
 		return x.Seqs
 	}
 	return nil
+}
+
+func (x *MessagesHidden) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
 }
 
 // DialogChanged is sent to a user's devices when a dialog's settings or side change, for example after
@@ -2612,10 +2636,13 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x19DialogSideChangedResponse\"B\n" +
 	"\x17DialogPeerErasedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x1a\n" +
-	"\x18DialogPeerErasedResponse\"P\n" +
+	"\x18DialogPeerErasedResponse\"\x8b\x01\n" +
 	"\x11SyncHiddenRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\"\x14\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x1f\n" +
+	"\vdelete_chat\x18\x04 \x01(\bR\n" +
+	"deleteChat\"\x14\n" +
 	"\x12SyncHiddenResponse\"j\n" +
 	"\x14DialogMentionRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
@@ -2631,10 +2658,11 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\n" +
 	"DialogLeft\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\n" +
-	"\x92\xb5\x18\x06\bA\x10\x02\x18\x01\"Y\n" +
+	"\x92\xb5\x18\x06\bA\x10\x02\x18\x01\"s\n" +
 	"\x0eMessagesHidden\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04seqs\x18\x02 \x03(\x04R\x04seqs:\n" +
+	"\x04seqs\x18\x02 \x03(\x04R\x04seqs\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough:\n" +
 	"\x92\xb5\x18\x06\bB\x10\x02\x18\x01\"D\n" +
 	"\rDialogChanged\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId:\n" +

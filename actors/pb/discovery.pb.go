@@ -30,6 +30,7 @@ const (
 	DiscoveryItem_MEETUP           DiscoveryItem_Kind = 3
 	DiscoveryItem_PAGE             DiscoveryItem_Kind = 4
 	DiscoveryItem_POST             DiscoveryItem_Kind = 5 // Posts appear only in recommendations.
+	DiscoveryItem_GROUP            DiscoveryItem_Kind = 6
 )
 
 // Enum value maps for DiscoveryItem_Kind.
@@ -41,6 +42,7 @@ var (
 		3: "MEETUP",
 		4: "PAGE",
 		5: "POST",
+		6: "GROUP",
 	}
 	DiscoveryItem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -49,6 +51,7 @@ var (
 		"MEETUP":           3,
 		"PAGE":             4,
 		"POST":             5,
+		"GROUP":            6,
 	}
 )
 
@@ -87,6 +90,7 @@ const (
 	Recommendation_INTEREST           Recommendation_Reason = 2 // `tag` is among the caller's interests.
 	Recommendation_NEAR_YOU           Recommendation_Reason = 3 // The item is near the district in the request.
 	Recommendation_NEAR_TRIBE         Recommendation_Reason = 4 // The item is near the home of the caller's tribe named in `like`.
+	Recommendation_VIEWED             Recommendation_Reason = 5 // The item has `tag`, as does the tribe named in `like`, which is in the caller's browsing history.
 )
 
 // Enum value maps for Recommendation_Reason.
@@ -97,6 +101,7 @@ var (
 		2: "INTEREST",
 		3: "NEAR_YOU",
 		4: "NEAR_TRIBE",
+		5: "VIEWED",
 	}
 	Recommendation_Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED": 0,
@@ -104,6 +109,7 @@ var (
 		"INTEREST":           2,
 		"NEAR_YOU":           3,
 		"NEAR_TRIBE":         4,
+		"VIEWED":             5,
 	}
 )
 
@@ -140,19 +146,22 @@ type DiscoveryItem struct {
 	Kind           DiscoveryItem_Kind     `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"`
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // For a meetup or post, the ID of its tribe. Zero for a page.
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // For a meetup, its title.
-	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // The first 200 characters of a tribe's or channel's description.
-	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Set for tribes and pages.
-	Cover          *Image                 `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`                                          // A tribe's cover image, as in Tribes.Get.
-	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home).
-	Members        uint32                 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`                                     // The member count of a tribe or channel.
-	JoinRule       JoinRule               `protobuf:"varint,9,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	Joined         bool                   `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"` // Whether the caller is a member.
-	Seq            uint64                 `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`       // The seq of the post. For a meetup, the post that announces it.
-	Post           *PostItem              `protobuf:"bytes,12,opt,name=post,proto3" json:"post,omitempty"`
-	Meetup         *MeetupItem            `protobuf:"bytes,13,opt,name=meetup,proto3" json:"meetup,omitempty"` // The meetup's next date.
-	Person         *PersonItem            `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"` // The page's owner.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo         string      `protobuf:"bytes,40,opt,name=photo,proto3" json:"photo,omitempty"`
+	Description   string      `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"` // The first 200 characters of a tribe's or channel's description.
+	Tags          []string    `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`               // Set for tribes and pages.
+	Cover         *Image      `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`             // A tribe's cover image, as in Tribes.Get.
+	Area          string      `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`               // The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home).
+	Members       uint32      `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`        // The member count of a tribe, group or channel.
+	JoinRule      JoinRule    `protobuf:"varint,9,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Username      string      `protobuf:"bytes,16,opt,name=username,proto3" json:"username,omitempty"` // Set for a public group or channel, which the caller can read without joining.
+	Joined        bool        `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"`    // Whether the caller is a member.
+	Seq           uint64      `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`          // The seq of the post. For a meetup, the post that announces it.
+	Post          *PostItem   `protobuf:"bytes,12,opt,name=post,proto3" json:"post,omitempty"`
+	Meetup        *MeetupItem `protobuf:"bytes,13,opt,name=meetup,proto3" json:"meetup,omitempty"` // The meetup's next date.
+	Person        *PersonItem `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"` // The page's owner.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiscoveryItem) Reset() {
@@ -206,6 +215,13 @@ func (x *DiscoveryItem) GetName() string {
 	return ""
 }
 
+func (x *DiscoveryItem) GetPhoto() string {
+	if x != nil {
+		return x.Photo
+	}
+	return ""
+}
+
 func (x *DiscoveryItem) GetDescription() string {
 	if x != nil {
 		return x.Description
@@ -248,6 +264,13 @@ func (x *DiscoveryItem) GetJoinRule() JoinRule {
 	return JoinRule_JOIN_RULE_UNSPECIFIED
 }
 
+func (x *DiscoveryItem) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
 func (x *DiscoveryItem) GetJoined() bool {
 	if x != nil {
 		return x.Joined
@@ -285,14 +308,15 @@ func (x *DiscoveryItem) GetPerson() *PersonItem {
 
 type DiscoverRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The search terms. Each term must be a prefix of a word in the name, tags or description. A single
-	// letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
+	// The search terms. Each term must be a prefix of a word in the name, username, tags or description.
+	// A single letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
 	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // An exact tag of a page or tribe. Meetups inherit their tribe's tags.
 	// A resolution 5 H3 cell (about 17 km across), in hexadecimal. Matches items in that cell and the
 	// adjacent cells.
 	District      string             `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
 	Kind          DiscoveryItem_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.DiscoveryItem_Kind" json:"kind,omitempty"` // Omit it to search all kinds.
+	ChatsOnly     bool               `protobuf:"varint,9,opt,name=chats_only,json=chatsOnly,proto3" json:"chats_only,omitempty"`      // Limits the search to groups and channels.
 	Cursor        string             `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`                              // The cursor from the previous page. Omit it for the first page.
 	Limit         uint32             `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`                               // The page size. The default and maximum are 20.
 	unknownFields protoimpl.UnknownFields
@@ -355,6 +379,13 @@ func (x *DiscoverRequest) GetKind() DiscoveryItem_Kind {
 		return x.Kind
 	}
 	return DiscoveryItem_KIND_UNSPECIFIED
+}
+
+func (x *DiscoverRequest) GetChatsOnly() bool {
+	if x != nil {
+		return x.ChatsOnly
+	}
+	return false
 }
 
 func (x *DiscoverRequest) GetCursor() string {
@@ -518,7 +549,7 @@ type Recommendation struct {
 	What          *DiscoveryItem         `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
 	Reason        Recommendation_Reason  `protobuf:"varint,2,opt,name=reason,proto3,enum=kith.v1.Recommendation_Reason" json:"reason,omitempty"`
 	Tag           string                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
-	Like          string                 `protobuf:"bytes,4,opt,name=like,proto3" json:"like,omitempty"` // The name of the caller's tribe that led to this recommendation.
+	Like          string                 `protobuf:"bytes,4,opt,name=like,proto3" json:"like,omitempty"` // The name of the tribe that led to this recommendation.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -901,7 +932,8 @@ type PickRecommendedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	District      string                 `protobuf:"bytes,1,opt,name=district,proto3" json:"district,omitempty"`
 	Dismissed     []*Dismissal           `protobuf:"bytes,2,rep,name=dismissed,proto3" json:"dismissed,omitempty"`
-	TribeIds      []uint64               `protobuf:"varint,3,rep,packed,name=tribe_ids,json=tribeIds,proto3" json:"tribe_ids,omitempty"` // The caller's own tribes.
+	TribeIds      []uint64               `protobuf:"varint,3,rep,packed,name=tribe_ids,json=tribeIds,proto3" json:"tribe_ids,omitempty"`   // The caller's own tribes.
+	UseBrowsing   bool                   `protobuf:"varint,4,opt,name=use_browsing,json=useBrowsing,proto3" json:"use_browsing,omitempty"` // Whether the caller has consented to the use of their browsing history.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -955,6 +987,13 @@ func (x *PickRecommendedRequest) GetTribeIds() []uint64 {
 		return x.TribeIds
 	}
 	return nil
+}
+
+func (x *PickRecommendedRequest) GetUseBrowsing() bool {
+	if x != nil {
+		return x.UseBrowsing
+	}
+	return false
 }
 
 type ScanDirectoryRequest struct {
@@ -1945,23 +1984,25 @@ var File_actors_feature_discovery_discovery_proto protoreflect.FileDescriptor
 
 const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\xb8\x04\n" +
+	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a%actors/feature/posts/post_items.proto\x1a\x17actors/pb/options.proto\"\xf5\x04\n" +
 	"\rDiscoveryItem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12 \n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18( \x01(\tR\x05photo\x12 \n" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x12\n" +
 	"\x04tags\x18\x05 \x03(\tR\x04tags\x12$\n" +
 	"\x05cover\x18\x06 \x01(\v2\x0e.kith.v1.ImageR\x05cover\x12\x12\n" +
 	"\x04area\x18\a \x01(\tR\x04area\x12\x18\n" +
 	"\amembers\x18\b \x01(\rR\amembers\x12.\n" +
-	"\tjoin_rule\x18\t \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x16\n" +
+	"\tjoin_rule\x18\t \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x1a\n" +
+	"\busername\x18\x10 \x01(\tR\busername\x12\x16\n" +
 	"\x06joined\x18\n" +
 	" \x01(\bR\x06joined\x12\x10\n" +
 	"\x03seq\x18\v \x01(\x04R\x03seq\x12%\n" +
 	"\x04post\x18\f \x01(\v2\x11.kith.v1.PostItemR\x04post\x12+\n" +
 	"\x06meetup\x18\r \x01(\v2\x13.kith.v1.MeetupItemR\x06meetup\x12+\n" +
-	"\x06person\x18\x0e \x01(\v2\x13.kith.v1.PersonItemR\x06person\"T\n" +
+	"\x06person\x18\x0e \x01(\v2\x13.kith.v1.PersonItemR\x06person\"_\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05TRIBE\x10\x01\x12\v\n" +
@@ -1969,12 +2010,15 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
 	"\x06MEETUP\x10\x03\x12\b\n" +
 	"\x04PAGE\x10\x04\x12\b\n" +
-	"\x04POST\x10\x05\"\xcc\x01\n" +
+	"\x04POST\x10\x05\x12\t\n" +
+	"\x05GROUP\x10\x06\"\xeb\x01\n" +
 	"\x0fDiscoverRequest\x12\x1a\n" +
 	"\x05words\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x03R\x05words\x12\x16\n" +
 	"\x03tag\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x03tag\x12 \n" +
 	"\bdistrict\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\bdistrict\x12/\n" +
-	"\x04kind\x18\x04 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12\x1c\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x1b.kith.v1.DiscoveryItem.KindR\x04kind\x12\x1d\n" +
+	"\n" +
+	"chats_only\x18\t \x01(\bR\tchatsOnly\x12\x1c\n" +
 	"\x06cursor\x18\x05 \x01(\tB\x04\xb8\xb5\x18\x04R\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\"X\n" +
 	"\x10DiscoverResponse\x12,\n" +
@@ -1983,12 +2027,12 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x10RecommendRequest\x12 \n" +
 	"\bdistrict\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x04R\bdistrict\"N\n" +
 	"\x11RecommendResponse\x129\n" +
-	"\vrecommended\x18\x01 \x03(\v2\x17.kith.v1.RecommendationR\vrecommended\"\xf8\x01\n" +
+	"\vrecommended\x18\x01 \x03(\v2\x17.kith.v1.RecommendationR\vrecommended\"\x84\x02\n" +
 	"\x0eRecommendation\x12*\n" +
 	"\x04what\x18\x01 \x01(\v2\x16.kith.v1.DiscoveryItemR\x04what\x126\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x1e.kith.v1.Recommendation.ReasonR\x06reason\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x12\n" +
-	"\x04like\x18\x04 \x01(\tR\x04like\"\\\n" +
+	"\x04like\x18\x04 \x01(\tR\x04like\"h\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -1996,7 +2040,9 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\bINTEREST\x10\x02\x12\f\n" +
 	"\bNEAR_YOU\x10\x03\x12\x0e\n" +
 	"\n" +
-	"NEAR_TRIBE\x10\x04\"V\n" +
+	"NEAR_TRIBE\x10\x04\x12\n" +
+	"\n" +
+	"\x06VIEWED\x10\x05\"V\n" +
 	"\x19DismissRecommendedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"\x1c\n" +
@@ -2011,11 +2057,12 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\bdistrict\x18\x02 \x01(\tR\bdistrict\"b\n" +
 	"\x18CollectDiscoveredRequest\x120\n" +
 	"\x06filter\x18\x01 \x01(\v2\x18.kith.v1.DiscoverRequestR\x06filter\x12\x14\n" +
-	"\x05minor\x18\x02 \x01(\bR\x05minor\"\x83\x01\n" +
+	"\x05minor\x18\x02 \x01(\bR\x05minor\"\xa6\x01\n" +
 	"\x16PickRecommendedRequest\x12\x1a\n" +
 	"\bdistrict\x18\x01 \x01(\tR\bdistrict\x120\n" +
 	"\tdismissed\x18\x02 \x03(\v2\x12.kith.v1.DismissalR\tdismissed\x12\x1b\n" +
-	"\ttribe_ids\x18\x03 \x03(\x04R\btribeIds\"\x9b\x01\n" +
+	"\ttribe_ids\x18\x03 \x03(\x04R\btribeIds\x12!\n" +
+	"\fuse_browsing\x18\x04 \x01(\bR\vuseBrowsing\"\x9b\x01\n" +
 	"\x14ScanDirectoryRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\tR\x05shard\x12(\n" +
 	"\x03any\x18\x02 \x03(\v2\x16.kith.v1.DirectoryKeysR\x03any\x12\x14\n" +

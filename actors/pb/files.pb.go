@@ -569,9 +569,9 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
 //   - `conversation_id` and `seq` for a message attachment
-//   - `user_id` for a user's avatar
-//   - only `conversation_id` for a tribe's cover or a file in one of its reports
-//   - nothing else for the caller's own file
+//   - `user_id` for a user's avatar, or an image in their friend verification questions
+//   - only `conversation_id` for a group's or channel's photo, a tribe's cover, or a file in a tribe's report
+//   - nothing else for the caller's own file or a sticker in a pack
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Ref            string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -2299,7 +2299,7 @@ type ReserveFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"`
-	Cover         string                 `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"` // The ref of a tribe cover, as an alternative to `refs`.
+	Cover         string                 `protobuf:"bytes,3,opt,name=cover,proto3" json:"cover,omitempty"` // The ref of a tribe cover or group photo, as an alternative to `refs`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

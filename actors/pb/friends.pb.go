@@ -246,9 +246,13 @@ func (x *FriendRulesRequest) GetUserId() string {
 }
 
 type FriendRulesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rule          FriendRules_Rule       `protobuf:"varint,1,opt,name=rule,proto3,enum=kith.v1.FriendRules_Rule" json:"rule,omitempty"`
-	Questions     []string               `protobuf:"bytes,2,rep,name=questions,proto3" json:"questions,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Rule      FriendRules_Rule       `protobuf:"varint,1,opt,name=rule,proto3,enum=kith.v1.FriendRules_Rule" json:"rule,omitempty"`
+	Questions []string               `protobuf:"bytes,2,rep,name=questions,proto3" json:"questions,omitempty"`
+	// The file ref of each question's image, in order, with "" for a question without one. Empty if there are
+	// no images. To download one, set `user_id` in FilePlace. A minor's images are visible only to users who
+	// may see their profile photo.
+	Images        []string `protobuf:"bytes,3,rep,name=images,proto3" json:"images,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +297,13 @@ func (x *FriendRulesResponse) GetRule() FriendRules_Rule {
 func (x *FriendRulesResponse) GetQuestions() []string {
 	if x != nil {
 		return x.Questions
+	}
+	return nil
+}
+
+func (x *FriendRulesResponse) GetImages() []string {
+	if x != nil {
+		return x.Images
 	}
 	return nil
 }
@@ -364,7 +375,9 @@ type FriendQuestion struct {
 	Question string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"` // At most 100 characters.
 	// The correct answer, at most 100 characters. Set it only for the ANSWER rule. Comparison ignores case
 	// and spaces, and the answer is never returned.
-	Answer        string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
+	Answer string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
+	// An optional image to show with the question: the ref of a file that the caller uploaded.
+	Image         string `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -409,6 +422,13 @@ func (x *FriendQuestion) GetQuestion() string {
 func (x *FriendQuestion) GetAnswer() string {
 	if x != nil {
 		return x.Answer
+	}
+	return ""
+}
+
+func (x *FriendQuestion) GetImage() string {
+	if x != nil {
+		return x.Image
 	}
 	return ""
 }
@@ -2158,6 +2178,7 @@ type FriendRules_Question struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	Answer        []byte                 `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"` // A slow hash of the answer.
+	Image         string                 `protobuf:"bytes,3,opt,name=image,proto3" json:"image,omitempty"`   // A file ref.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2204,6 +2225,13 @@ func (x *FriendRules_Question) GetAnswer() []byte {
 		return x.Answer
 	}
 	return nil
+}
+
+func (x *FriendRules_Question) GetImage() string {
+	if x != nil {
+		return x.Image
+	}
+	return ""
 }
 
 type FriendAttempts_Attempt struct {
@@ -2272,18 +2300,20 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\n" +
 	"$actors/feature/friends/friends.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x15actors/user/may.proto\"-\n" +
 	"\x12FriendRulesRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"b\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"z\n" +
 	"\x13FriendRulesResponse\x12-\n" +
 	"\x04rule\x18\x01 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x12\x1c\n" +
-	"\tquestions\x18\x02 \x03(\tR\tquestions\"\x9c\x01\n" +
+	"\tquestions\x18\x02 \x03(\tR\tquestions\x12\x16\n" +
+	"\x06images\x18\x03 \x03(\tR\x06images\"\x9c\x01\n" +
 	"\x15SetFriendRulesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12-\n" +
 	"\x04rule\x18\x02 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x125\n" +
-	"\tquestions\x18\x03 \x03(\v2\x17.kith.v1.FriendQuestionR\tquestions\"P\n" +
+	"\tquestions\x18\x03 \x03(\v2\x17.kith.v1.FriendQuestionR\tquestions\"l\n" +
 	"\x0eFriendQuestion\x12 \n" +
 	"\bquestion\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\bquestion\x12\x1c\n" +
-	"\x06answer\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x06answer\"\x18\n" +
+	"\x06answer\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x06answer\x12\x1a\n" +
+	"\x05image\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x04R\x05image\"\x18\n" +
 	"\x16SetFriendRulesResponse\"\x85\x01\n" +
 	"\x11SendFriendRequest\x12\x1d\n" +
 	"\n" +
@@ -2386,14 +2416,15 @@ const file_actors_feature_friends_friends_proto_rawDesc = "" +
 	"\x06FRIEND\x10\x04:\v\x92\xb5\x18\a\b\x80\x02\x10\x02\x18\x01\"!\n" +
 	"\x12FriendRulesChanged:\v\x92\xb5\x18\a\b\x81\x02\x10\x02\x18\x01\"4\n" +
 	"\fFriendTagged\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x82\x02\x10\x02\x18\x01\"\xee\x02\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId:\v\x92\xb5\x18\a\b\x82\x02\x10\x02\x18\x01\"\x84\x03\n" +
 	"\vFriendRules\x12-\n" +
 	"\x04rule\x18\x01 \x01(\x0e2\x19.kith.v1.FriendRules.RuleR\x04rule\x12;\n" +
 	"\tquestions\x18\x02 \x03(\v2\x1d.kith.v1.FriendRules.QuestionR\tquestions\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\x1a<\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x1aR\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1c\n" +
-	"\x06answer\x18\x02 \x01(\fB\x04\xb0\xb5\x18\x01R\x06answer\"Y\n" +
+	"\x06answer\x18\x02 \x01(\fB\x04\xb0\xb5\x18\x01R\x06answer\x12\x14\n" +
+	"\x05image\x18\x03 \x01(\tR\x05image\"Y\n" +
 	"\x04Rule\x12\x14\n" +
 	"\x10RULE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aAT_ONCE\x10\x01\x12\v\n" +

@@ -26,6 +26,7 @@ type CreateGroupRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	RequestId    string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Name         string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Photo        string                 `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"` // Optional. The ref of an image that the caller has uploaded.
 	Announcement string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
 	UserIds      []string               `protobuf:"bytes,4,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // Users to add or invite. See Invite.
 	// By default, all members can send and invite, and only admins can pin and change the group's info.
@@ -77,6 +78,13 @@ func (x *CreateGroupRequest) GetRequestId() string {
 func (x *CreateGroupRequest) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *CreateGroupRequest) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -237,23 +245,27 @@ func (x *GetGroupRequest) GetLink() string {
 }
 
 // GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
-// announcement, member count and the fields about joining.
+// photo, announcement, member count and the fields about joining.
 type GetGroupResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Announcement   string                 `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	Members        uint32                 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
-	Permissions    *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	HistoryHidden  bool                   `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
-	JoinRule       JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	CreatedAt      int64                  `protobuf:"varint,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`      // Unix milliseconds.
-	Role           Role                   `protobuf:"varint,9,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`               // The caller's rank. Unset for non-members.
-	Type           Conversation_Type      `protobuf:"varint,10,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"` // GROUP, CHANNEL or TRIBE.
-	Signatures     bool                   `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Channels only: whether posts show their author.
+	// The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo         string            `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"`
+	Announcement  string            `protobuf:"bytes,3,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	Members       uint32            `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
+	Permissions   *Permissions      `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	HistoryHidden bool              `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
+	JoinRule      JoinRule          `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	CreatedAt     int64             `protobuf:"varint,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`      // Unix milliseconds.
+	Role          Role              `protobuf:"varint,9,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"`               // The caller's rank. Unset for non-members.
+	Type          Conversation_Type `protobuf:"varint,10,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"` // GROUP, CHANNEL or TRIBE.
+	Signatures    bool              `protobuf:"varint,11,opt,name=signatures,proto3" json:"signatures,omitempty"`                    // Channels only: whether posts show their author.
 	// Whether the conversation is large. A large conversation sends events only to subscribed clients, so
 	// subscribe to it while it is on screen.
 	Large         bool          `protobuf:"varint,12,opt,name=large,proto3" json:"large,omitempty"`
+	Username      string        `protobuf:"bytes,26,opt,name=username,proto3" json:"username,omitempty"`                             // Set for a public chat, which non-members can read.
+	Protected     bool          `protobuf:"varint,27,opt,name=protected,proto3" json:"protected,omitempty"`                          // For non-members of a public chat: whether clients should disable copying.
 	Rights        []Right_Kind  `protobuf:"varint,14,rep,packed,name=rights,proto3,enum=kith.v1.Right_Kind" json:"rights,omitempty"` // The caller's current rights.
 	Roles         []*CustomRole `protobuf:"bytes,15,rep,name=roles,proto3" json:"roles,omitempty"`
 	Me            *GroupMember  `protobuf:"bytes,16,opt,name=me,proto3" json:"me,omitempty"`                                             // The caller's membership.
@@ -263,7 +275,8 @@ type GetGroupResponse struct {
 	// How long moderators can read the original text of edited or deleted messages, in milliseconds. Zero
 	// means that originals are not kept. Clients should disclose this to members.
 	OriginalsKeptMs int64  `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
-	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // The tribe that the group belongs to, or zero.
+	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                           // The tribe that the group belongs to, or zero.
+	SlowModeSeconds uint32 `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages, or zero if slow mode is off.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -308,6 +321,13 @@ func (x *GetGroupResponse) GetConversationId() uint64 {
 func (x *GetGroupResponse) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *GetGroupResponse) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -382,6 +402,20 @@ func (x *GetGroupResponse) GetLarge() bool {
 	return false
 }
 
+func (x *GetGroupResponse) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *GetGroupResponse) GetProtected() bool {
+	if x != nil {
+		return x.Protected
+	}
+	return false
+}
+
 func (x *GetGroupResponse) GetRights() []Right_Kind {
 	if x != nil {
 		return x.Rights
@@ -438,6 +472,301 @@ func (x *GetGroupResponse) GetTribeId() uint64 {
 	return 0
 }
 
+func (x *GetGroupResponse) GetSlowModeSeconds() uint32 {
+	if x != nil {
+		return x.SlowModeSeconds
+	}
+	return 0
+}
+
+type GroupActivityRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	After          uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`   // Returns only changes after this seq.
+	Before         uint64                 `protobuf:"varint,3,opt,name=before,proto3" json:"before,omitempty"` // Returns only changes before this seq. Zero starts at the newest.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *GroupActivityRequest) Reset() {
+	*x = GroupActivityRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupActivityRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupActivityRequest) ProtoMessage() {}
+
+func (x *GroupActivityRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupActivityRequest.ProtoReflect.Descriptor instead.
+func (*GroupActivityRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *GroupActivityRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *GroupActivityRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *GroupActivityRequest) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+type GroupActivityResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*GroupActivity       `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"` // Up to 100 changes, newest first.
+	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`  // Whether the range has older changes. To fetch them, set `before` to the last item's seq.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupActivityResponse) Reset() {
+	*x = GroupActivityResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupActivityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupActivityResponse) ProtoMessage() {}
+
+func (x *GroupActivityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupActivityResponse.ProtoReflect.Descriptor instead.
+func (*GroupActivityResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *GroupActivityResponse) GetItems() []*GroupActivity {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *GroupActivityResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+type SetGroupUsernameRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Username       string                 `protobuf:"bytes,3,opt,name=username,proto3" json:"username,omitempty"` // The username without "@". Omit it to make the chat private.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SetGroupUsernameRequest) Reset() {
+	*x = SetGroupUsernameRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGroupUsernameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGroupUsernameRequest) ProtoMessage() {}
+
+func (x *SetGroupUsernameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGroupUsernameRequest.ProtoReflect.Descriptor instead.
+func (*SetGroupUsernameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SetGroupUsernameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *SetGroupUsernameRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SetGroupUsernameRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+type SetGroupUsernameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetGroupUsernameResponse) Reset() {
+	*x = SetGroupUsernameResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetGroupUsernameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetGroupUsernameResponse) ProtoMessage() {}
+
+func (x *SetGroupUsernameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetGroupUsernameResponse.ProtoReflect.Descriptor instead.
+func (*SetGroupUsernameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{7}
+}
+
+type GroupUsernameLostRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupUsernameLostRequest) Reset() {
+	*x = GroupUsernameLostRequest{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupUsernameLostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupUsernameLostRequest) ProtoMessage() {}
+
+func (x *GroupUsernameLostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupUsernameLostRequest.ProtoReflect.Descriptor instead.
+func (*GroupUsernameLostRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GroupUsernameLostRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+type GroupUsernameLostResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupUsernameLostResponse) Reset() {
+	*x = GroupUsernameLostResponse{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupUsernameLostResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupUsernameLostResponse) ProtoMessage() {}
+
+func (x *GroupUsernameLostResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupUsernameLostResponse.ProtoReflect.Descriptor instead.
+func (*GroupUsernameLostResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{9}
+}
+
 // GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
 // subscribers see only the owner and admins, and admins see up to `subscribers_shown` subscribers.
 type GroupMembersRequest struct {
@@ -452,7 +781,7 @@ type GroupMembersRequest struct {
 
 func (x *GroupMembersRequest) Reset() {
 	*x = GroupMembersRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +793,7 @@ func (x *GroupMembersRequest) String() string {
 func (*GroupMembersRequest) ProtoMessage() {}
 
 func (x *GroupMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[4]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +806,7 @@ func (x *GroupMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembersRequest.ProtoReflect.Descriptor instead.
 func (*GroupMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{4}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GroupMembersRequest) GetConversationId() uint64 {
@@ -518,7 +847,7 @@ type GroupMembersResponse struct {
 
 func (x *GroupMembersResponse) Reset() {
 	*x = GroupMembersResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +859,7 @@ func (x *GroupMembersResponse) String() string {
 func (*GroupMembersResponse) ProtoMessage() {}
 
 func (x *GroupMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[5]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +872,7 @@ func (x *GroupMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembersResponse.ProtoReflect.Descriptor instead.
 func (*GroupMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{5}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GroupMembersResponse) GetMembers() []*GroupMember {
@@ -583,7 +912,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +924,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[6]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +937,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GroupMember) GetUserId() string {
@@ -691,7 +1020,7 @@ type GetGroupMembersRequest struct {
 
 func (x *GetGroupMembersRequest) Reset() {
 	*x = GetGroupMembersRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -703,7 +1032,7 @@ func (x *GetGroupMembersRequest) String() string {
 func (*GetGroupMembersRequest) ProtoMessage() {}
 
 func (x *GetGroupMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[7]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -716,7 +1045,7 @@ func (x *GetGroupMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupMembersRequest.ProtoReflect.Descriptor instead.
 func (*GetGroupMembersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetGroupMembersRequest) GetConversationId() uint64 {
@@ -742,7 +1071,7 @@ type GetGroupMembersResponse struct {
 
 func (x *GetGroupMembersResponse) Reset() {
 	*x = GetGroupMembersResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +1083,7 @@ func (x *GetGroupMembersResponse) String() string {
 func (*GetGroupMembersResponse) ProtoMessage() {}
 
 func (x *GetGroupMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[8]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +1096,7 @@ func (x *GetGroupMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupMembersResponse.ProtoReflect.Descriptor instead.
 func (*GetGroupMembersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetGroupMembersResponse) GetMembers() []*GroupMember {
@@ -793,7 +1122,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +1134,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[9]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +1147,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InviteRequest) GetConversationId() uint64 {
@@ -864,7 +1193,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +1205,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[10]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1218,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InviteResponse) GetUserIds() []string {
@@ -928,7 +1257,7 @@ type InviteAllRequest struct {
 
 func (x *InviteAllRequest) Reset() {
 	*x = InviteAllRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1269,7 @@ func (x *InviteAllRequest) String() string {
 func (*InviteAllRequest) ProtoMessage() {}
 
 func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[11]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1282,7 @@ func (x *InviteAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllRequest.ProtoReflect.Descriptor instead.
 func (*InviteAllRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InviteAllRequest) GetConversationId() uint64 {
@@ -996,7 +1325,7 @@ type InviteAllResponse struct {
 
 func (x *InviteAllResponse) Reset() {
 	*x = InviteAllResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1337,7 @@ func (x *InviteAllResponse) String() string {
 func (*InviteAllResponse) ProtoMessage() {}
 
 func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[12]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1350,7 @@ func (x *InviteAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteAllResponse.ProtoReflect.Descriptor instead.
 func (*InviteAllResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InviteAllResponse) GetUserIds() []string {
@@ -1061,7 +1390,7 @@ type AddedByRequest struct {
 
 func (x *AddedByRequest) Reset() {
 	*x = AddedByRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1402,7 @@ func (x *AddedByRequest) String() string {
 func (*AddedByRequest) ProtoMessage() {}
 
 func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[13]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1415,7 @@ func (x *AddedByRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByRequest.ProtoReflect.Descriptor instead.
 func (*AddedByRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddedByRequest) GetUserId() string {
@@ -1105,7 +1434,7 @@ type AddedByResponse struct {
 
 func (x *AddedByResponse) Reset() {
 	*x = AddedByResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1446,7 @@ func (x *AddedByResponse) String() string {
 func (*AddedByResponse) ProtoMessage() {}
 
 func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[14]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1459,7 @@ func (x *AddedByResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddedByResponse.ProtoReflect.Descriptor instead.
 func (*AddedByResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AddedByResponse) GetConversationIds() []uint64 {
@@ -1149,7 +1478,7 @@ type VoidInvitationsRequest struct {
 
 func (x *VoidInvitationsRequest) Reset() {
 	*x = VoidInvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1490,7 @@ func (x *VoidInvitationsRequest) String() string {
 func (*VoidInvitationsRequest) ProtoMessage() {}
 
 func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[15]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1503,7 @@ func (x *VoidInvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsRequest.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VoidInvitationsRequest) GetAfter() uint64 {
@@ -1192,7 +1521,7 @@ type VoidInvitationsResponse struct {
 
 func (x *VoidInvitationsResponse) Reset() {
 	*x = VoidInvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1533,7 @@ func (x *VoidInvitationsResponse) String() string {
 func (*VoidInvitationsResponse) ProtoMessage() {}
 
 func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[16]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1546,7 @@ func (x *VoidInvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidInvitationsResponse.ProtoReflect.Descriptor instead.
 func (*VoidInvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
 }
 
 type InvitationsRequest struct {
@@ -1228,7 +1557,7 @@ type InvitationsRequest struct {
 
 func (x *InvitationsRequest) Reset() {
 	*x = InvitationsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1569,7 @@ func (x *InvitationsRequest) String() string {
 func (*InvitationsRequest) ProtoMessage() {}
 
 func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[17]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1582,7 @@ func (x *InvitationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
 }
 
 // InvitationsResponse lists the invitations, sorted by conversation ID.
@@ -1266,7 +1595,7 @@ type InvitationsResponse struct {
 
 func (x *InvitationsResponse) Reset() {
 	*x = InvitationsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1607,7 @@ func (x *InvitationsResponse) String() string {
 func (*InvitationsResponse) ProtoMessage() {}
 
 func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[18]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1620,7 @@ func (x *InvitationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *InvitationsResponse) GetInvitations() []*Invitation {
@@ -1311,7 +1640,7 @@ type DeclineInvitationRequest struct {
 
 func (x *DeclineInvitationRequest) Reset() {
 	*x = DeclineInvitationRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1652,7 @@ func (x *DeclineInvitationRequest) String() string {
 func (*DeclineInvitationRequest) ProtoMessage() {}
 
 func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[19]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1665,7 @@ func (x *DeclineInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationRequest.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeclineInvitationRequest) GetConversationId() uint64 {
@@ -1361,7 +1690,7 @@ type DeclineInvitationResponse struct {
 
 func (x *DeclineInvitationResponse) Reset() {
 	*x = DeclineInvitationResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1702,7 @@ func (x *DeclineInvitationResponse) String() string {
 func (*DeclineInvitationResponse) ProtoMessage() {}
 
 func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[20]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1715,7 @@ func (x *DeclineInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclineInvitationResponse.ProtoReflect.Descriptor instead.
 func (*DeclineInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
 }
 
 type MayAddRequest struct {
@@ -1399,7 +1728,7 @@ type MayAddRequest struct {
 
 func (x *MayAddRequest) Reset() {
 	*x = MayAddRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1740,7 @@ func (x *MayAddRequest) String() string {
 func (*MayAddRequest) ProtoMessage() {}
 
 func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[21]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1753,7 @@ func (x *MayAddRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddRequest.ProtoReflect.Descriptor instead.
 func (*MayAddRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MayAddRequest) GetUserId() string {
@@ -1450,7 +1779,7 @@ type MayAddResponse struct {
 
 func (x *MayAddResponse) Reset() {
 	*x = MayAddResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1791,7 @@ func (x *MayAddResponse) String() string {
 func (*MayAddResponse) ProtoMessage() {}
 
 func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[22]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1804,7 @@ func (x *MayAddResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayAddResponse.ProtoReflect.Descriptor instead.
 func (*MayAddResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MayAddResponse) GetYes() bool {
@@ -1495,7 +1824,7 @@ type InvitedRequest struct {
 
 func (x *InvitedRequest) Reset() {
 	*x = InvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1836,7 @@ func (x *InvitedRequest) String() string {
 func (*InvitedRequest) ProtoMessage() {}
 
 func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[23]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1849,7 @@ func (x *InvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedRequest.ProtoReflect.Descriptor instead.
 func (*InvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InvitedRequest) GetConversationId() uint64 {
@@ -1545,7 +1874,7 @@ type InvitedResponse struct {
 
 func (x *InvitedResponse) Reset() {
 	*x = InvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1886,7 @@ func (x *InvitedResponse) String() string {
 func (*InvitedResponse) ProtoMessage() {}
 
 func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[24]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1899,7 @@ func (x *InvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedResponse.ProtoReflect.Descriptor instead.
 func (*InvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
 }
 
 type UninvitedRequest struct {
@@ -1583,7 +1912,7 @@ type UninvitedRequest struct {
 
 func (x *UninvitedRequest) Reset() {
 	*x = UninvitedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1924,7 @@ func (x *UninvitedRequest) String() string {
 func (*UninvitedRequest) ProtoMessage() {}
 
 func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[25]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1937,7 @@ func (x *UninvitedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedRequest.ProtoReflect.Descriptor instead.
 func (*UninvitedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UninvitedRequest) GetConversationId() uint64 {
@@ -1633,7 +1962,7 @@ type UninvitedResponse struct {
 
 func (x *UninvitedResponse) Reset() {
 	*x = UninvitedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1974,7 @@ func (x *UninvitedResponse) String() string {
 func (*UninvitedResponse) ProtoMessage() {}
 
 func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[26]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1987,7 @@ func (x *UninvitedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UninvitedResponse.ProtoReflect.Descriptor instead.
 func (*UninvitedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
 }
 
 type InvitationEndsRequest struct {
@@ -1670,7 +1999,7 @@ type InvitationEndsRequest struct {
 
 func (x *InvitationEndsRequest) Reset() {
 	*x = InvitationEndsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +2011,7 @@ func (x *InvitationEndsRequest) String() string {
 func (*InvitationEndsRequest) ProtoMessage() {}
 
 func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[27]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +2024,7 @@ func (x *InvitationEndsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsRequest.ProtoReflect.Descriptor instead.
 func (*InvitationEndsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *InvitationEndsRequest) GetUserId() string {
@@ -1713,7 +2042,7 @@ type InvitationEndsResponse struct {
 
 func (x *InvitationEndsResponse) Reset() {
 	*x = InvitationEndsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +2054,7 @@ func (x *InvitationEndsResponse) String() string {
 func (*InvitationEndsResponse) ProtoMessage() {}
 
 func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[28]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +2067,7 @@ func (x *InvitationEndsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEndsResponse.ProtoReflect.Descriptor instead.
 func (*InvitationEndsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
 }
 
 type JoinRequest struct {
@@ -1752,7 +2081,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +2093,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[29]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +2106,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JoinRequest) GetConversationId() uint64 {
@@ -1809,7 +2138,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +2150,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[30]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +2163,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
 }
 
 type LeaveRequest struct {
@@ -1847,7 +2176,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +2188,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[31]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +2201,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LeaveRequest) GetConversationId() uint64 {
@@ -1897,7 +2226,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2238,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[32]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2251,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
 }
 
 // RemoveRequest removes and bans a user. The ban lasts until it expires, or until a member with the BAN
@@ -1944,7 +2273,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2285,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[33]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2298,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RemoveRequest) GetConversationId() uint64 {
@@ -2015,7 +2344,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2356,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[34]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2369,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
 }
 
 type BansRequest struct {
@@ -2054,7 +2383,7 @@ type BansRequest struct {
 
 func (x *BansRequest) Reset() {
 	*x = BansRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2395,7 @@ func (x *BansRequest) String() string {
 func (*BansRequest) ProtoMessage() {}
 
 func (x *BansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[35]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2408,7 @@ func (x *BansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansRequest.ProtoReflect.Descriptor instead.
 func (*BansRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BansRequest) GetConversationId() uint64 {
@@ -2113,7 +2442,7 @@ type BansResponse struct {
 
 func (x *BansResponse) Reset() {
 	*x = BansResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2454,7 @@ func (x *BansResponse) String() string {
 func (*BansResponse) ProtoMessage() {}
 
 func (x *BansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[36]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2467,7 @@ func (x *BansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BansResponse.ProtoReflect.Descriptor instead.
 func (*BansResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BansResponse) GetUsers() []*BannedUser {
@@ -2167,7 +2496,7 @@ type BannedUser struct {
 
 func (x *BannedUser) Reset() {
 	*x = BannedUser{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2508,7 @@ func (x *BannedUser) String() string {
 func (*BannedUser) ProtoMessage() {}
 
 func (x *BannedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[37]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2521,7 @@ func (x *BannedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BannedUser.ProtoReflect.Descriptor instead.
 func (*BannedUser) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BannedUser) GetUserId() string {
@@ -2234,7 +2563,7 @@ type UnbanRequest struct {
 
 func (x *UnbanRequest) Reset() {
 	*x = UnbanRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2575,7 @@ func (x *UnbanRequest) String() string {
 func (*UnbanRequest) ProtoMessage() {}
 
 func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[38]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2588,7 @@ func (x *UnbanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanRequest.ProtoReflect.Descriptor instead.
 func (*UnbanRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UnbanRequest) GetConversationId() uint64 {
@@ -2291,7 +2620,7 @@ type UnbanResponse struct {
 
 func (x *UnbanResponse) Reset() {
 	*x = UnbanResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2632,7 @@ func (x *UnbanResponse) String() string {
 func (*UnbanResponse) ProtoMessage() {}
 
 func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[39]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2645,7 @@ func (x *UnbanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnbanResponse.ProtoReflect.Descriptor instead.
 func (*UnbanResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
 }
 
 // SetRoleRequest promotes or demotes a member. Setting `role` to OWNER transfers ownership.
@@ -2332,7 +2661,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2673,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[40]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2686,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SetRoleRequest) GetConversationId() uint64 {
@@ -2396,7 +2725,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2737,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[41]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,28 +2750,33 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
 }
 
 // ChangeGroupRequest changes only the fields that are set. To change `permissions`, the caller must have
 // every right that the change grants or removes.
 type ChangeGroupRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	ConversationId  uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	RequestId       string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Name            *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
-	Announcement    *string                `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
-	Permissions     *Permissions           `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	HistoryHidden   *bool                  `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3,oneof" json:"history_hidden,omitempty"`
-	JoinRule        JoinRule               `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	WithholdNothing bool                   `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Clears `permissions.withheld`.
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name           *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	// The ref of an image that the caller has uploaded, or empty to remove the photo. Not for tribes.
+	Photo           *string      `protobuf:"bytes,30,opt,name=photo,proto3,oneof" json:"photo,omitempty"`
+	Announcement    *string      `protobuf:"bytes,4,opt,name=announcement,proto3,oneof" json:"announcement,omitempty"`
+	Permissions     *Permissions `protobuf:"bytes,5,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	HistoryHidden   *bool        `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3,oneof" json:"history_hidden,omitempty"`
+	JoinRule        JoinRule     `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	WithholdNothing bool         `protobuf:"varint,8,opt,name=withhold_nothing,json=withholdNothing,proto3" json:"withhold_nothing,omitempty"` // Clears `permissions.withheld`.
+	// Groups only. The minimum time between a member's messages, up to 3,600. Zero turns off slow mode. Admins
+	// and other moderators are exempt. A message that is sent too early fails with `slow_mode_wait`.
+	SlowModeSeconds *uint32 `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3,oneof" json:"slow_mode_seconds,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ChangeGroupRequest) Reset() {
 	*x = ChangeGroupRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2788,7 @@ func (x *ChangeGroupRequest) String() string {
 func (*ChangeGroupRequest) ProtoMessage() {}
 
 func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[42]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2801,7 @@ func (x *ChangeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ChangeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ChangeGroupRequest) GetConversationId() uint64 {
@@ -2487,6 +2821,13 @@ func (x *ChangeGroupRequest) GetRequestId() string {
 func (x *ChangeGroupRequest) GetName() string {
 	if x != nil && x.Name != nil {
 		return *x.Name
+	}
+	return ""
+}
+
+func (x *ChangeGroupRequest) GetPhoto() string {
+	if x != nil && x.Photo != nil {
+		return *x.Photo
 	}
 	return ""
 }
@@ -2526,6 +2867,13 @@ func (x *ChangeGroupRequest) GetWithholdNothing() bool {
 	return false
 }
 
+func (x *ChangeGroupRequest) GetSlowModeSeconds() uint32 {
+	if x != nil && x.SlowModeSeconds != nil {
+		return *x.SlowModeSeconds
+	}
+	return 0
+}
+
 type ChangeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2534,7 +2882,7 @@ type ChangeGroupResponse struct {
 
 func (x *ChangeGroupResponse) Reset() {
 	*x = ChangeGroupResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2894,7 @@ func (x *ChangeGroupResponse) String() string {
 func (*ChangeGroupResponse) ProtoMessage() {}
 
 func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[43]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2907,7 @@ func (x *ChangeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroupResponse.ProtoReflect.Descriptor instead.
 func (*ChangeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
 }
 
 // DissolveRequest closes a conversation immediately and permanently. Its former members keep read access
@@ -2574,7 +2922,7 @@ type DissolveRequest struct {
 
 func (x *DissolveRequest) Reset() {
 	*x = DissolveRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2934,7 @@ func (x *DissolveRequest) String() string {
 func (*DissolveRequest) ProtoMessage() {}
 
 func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[44]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2947,7 @@ func (x *DissolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveRequest.ProtoReflect.Descriptor instead.
 func (*DissolveRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DissolveRequest) GetConversationId() uint64 {
@@ -2624,7 +2972,7 @@ type DissolveResponse struct {
 
 func (x *DissolveResponse) Reset() {
 	*x = DissolveResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2984,7 @@ func (x *DissolveResponse) String() string {
 func (*DissolveResponse) ProtoMessage() {}
 
 func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[45]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2997,7 @@ func (x *DissolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolveResponse.ProtoReflect.Descriptor instead.
 func (*DissolveResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
 }
 
 type MemberIdsRequest struct {
@@ -2663,7 +3011,7 @@ type MemberIdsRequest struct {
 
 func (x *MemberIdsRequest) Reset() {
 	*x = MemberIdsRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +3023,7 @@ func (x *MemberIdsRequest) String() string {
 func (*MemberIdsRequest) ProtoMessage() {}
 
 func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[46]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +3036,7 @@ func (x *MemberIdsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsRequest.ProtoReflect.Descriptor instead.
 func (*MemberIdsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MemberIdsRequest) GetConversationId() uint64 {
@@ -2722,7 +3070,7 @@ type MemberIdsResponse struct {
 
 func (x *MemberIdsResponse) Reset() {
 	*x = MemberIdsResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2734,7 +3082,7 @@ func (x *MemberIdsResponse) String() string {
 func (*MemberIdsResponse) ProtoMessage() {}
 
 func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[47]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +3095,7 @@ func (x *MemberIdsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberIdsResponse.ProtoReflect.Descriptor instead.
 func (*MemberIdsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MemberIdsResponse) GetUserIds() []string {
@@ -2774,7 +3122,7 @@ type MembersToInviteRequest struct {
 
 func (x *MembersToInviteRequest) Reset() {
 	*x = MembersToInviteRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2786,7 +3134,7 @@ func (x *MembersToInviteRequest) String() string {
 func (*MembersToInviteRequest) ProtoMessage() {}
 
 func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[48]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2799,7 +3147,7 @@ func (x *MembersToInviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteRequest.ProtoReflect.Descriptor instead.
 func (*MembersToInviteRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MembersToInviteRequest) GetConversationId() uint64 {
@@ -2827,7 +3175,7 @@ type MembersToInviteResponse struct {
 
 func (x *MembersToInviteResponse) Reset() {
 	*x = MembersToInviteResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +3187,7 @@ func (x *MembersToInviteResponse) String() string {
 func (*MembersToInviteResponse) ProtoMessage() {}
 
 func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[49]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +3200,7 @@ func (x *MembersToInviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersToInviteResponse.ProtoReflect.Descriptor instead.
 func (*MembersToInviteResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MembersToInviteResponse) GetUserIds() []string {
@@ -2885,7 +3233,7 @@ type ReviewJoinedRequest struct {
 
 func (x *ReviewJoinedRequest) Reset() {
 	*x = ReviewJoinedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +3245,7 @@ func (x *ReviewJoinedRequest) String() string {
 func (*ReviewJoinedRequest) ProtoMessage() {}
 
 func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[50]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +3258,7 @@ func (x *ReviewJoinedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReviewJoinedRequest) GetCursor() string {
@@ -2928,7 +3276,7 @@ type ReviewJoinedResponse struct {
 
 func (x *ReviewJoinedResponse) Reset() {
 	*x = ReviewJoinedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2940,7 +3288,7 @@ func (x *ReviewJoinedResponse) String() string {
 func (*ReviewJoinedResponse) ProtoMessage() {}
 
 func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[51]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2953,7 +3301,7 @@ func (x *ReviewJoinedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewJoinedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
 }
 
 type ReviewAddedRequest struct {
@@ -2968,7 +3316,7 @@ type ReviewAddedRequest struct {
 
 func (x *ReviewAddedRequest) Reset() {
 	*x = ReviewAddedRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3328,7 @@ func (x *ReviewAddedRequest) String() string {
 func (*ReviewAddedRequest) ProtoMessage() {}
 
 func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[52]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3341,7 @@ func (x *ReviewAddedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedRequest.ProtoReflect.Descriptor instead.
 func (*ReviewAddedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReviewAddedRequest) GetUserId() string {
@@ -3032,7 +3380,7 @@ type ReviewAddedResponse struct {
 
 func (x *ReviewAddedResponse) Reset() {
 	*x = ReviewAddedResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3044,7 +3392,7 @@ func (x *ReviewAddedResponse) String() string {
 func (*ReviewAddedResponse) ProtoMessage() {}
 
 func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[53]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3057,7 +3405,7 @@ func (x *ReviewAddedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewAddedResponse.ProtoReflect.Descriptor instead.
 func (*ReviewAddedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
 }
 
 type UndoAddingRequest struct {
@@ -3070,7 +3418,7 @@ type UndoAddingRequest struct {
 
 func (x *UndoAddingRequest) Reset() {
 	*x = UndoAddingRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3430,7 @@ func (x *UndoAddingRequest) String() string {
 func (*UndoAddingRequest) ProtoMessage() {}
 
 func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[54]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3443,7 @@ func (x *UndoAddingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingRequest.ProtoReflect.Descriptor instead.
 func (*UndoAddingRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *UndoAddingRequest) GetUserId() string {
@@ -3120,7 +3468,7 @@ type UndoAddingResponse struct {
 
 func (x *UndoAddingResponse) Reset() {
 	*x = UndoAddingResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3480,7 @@ func (x *UndoAddingResponse) String() string {
 func (*UndoAddingResponse) ProtoMessage() {}
 
 func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[55]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3493,7 @@ func (x *UndoAddingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoAddingResponse.ProtoReflect.Descriptor instead.
 func (*UndoAddingResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
 }
 
 type RemoveMinorRequest struct {
@@ -3157,7 +3505,7 @@ type RemoveMinorRequest struct {
 
 func (x *RemoveMinorRequest) Reset() {
 	*x = RemoveMinorRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3169,7 +3517,7 @@ func (x *RemoveMinorRequest) String() string {
 func (*RemoveMinorRequest) ProtoMessage() {}
 
 func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[56]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3182,7 +3530,7 @@ func (x *RemoveMinorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMinorRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RemoveMinorRequest) GetUserId() string {
@@ -3200,7 +3548,7 @@ type RemoveMinorResponse struct {
 
 func (x *RemoveMinorResponse) Reset() {
 	*x = RemoveMinorResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3212,7 +3560,7 @@ func (x *RemoveMinorResponse) String() string {
 func (*RemoveMinorResponse) ProtoMessage() {}
 
 func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[57]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3225,7 +3573,7 @@ func (x *RemoveMinorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMinorResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMinorResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
 }
 
 type EvictRequest struct {
@@ -3238,7 +3586,7 @@ type EvictRequest struct {
 
 func (x *EvictRequest) Reset() {
 	*x = EvictRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3250,7 +3598,7 @@ func (x *EvictRequest) String() string {
 func (*EvictRequest) ProtoMessage() {}
 
 func (x *EvictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[58]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3263,7 +3611,7 @@ func (x *EvictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictRequest.ProtoReflect.Descriptor instead.
 func (*EvictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EvictRequest) GetUser() uint64 {
@@ -3288,7 +3636,7 @@ type EvictResponse struct {
 
 func (x *EvictResponse) Reset() {
 	*x = EvictResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3648,7 @@ func (x *EvictResponse) String() string {
 func (*EvictResponse) ProtoMessage() {}
 
 func (x *EvictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[59]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3661,7 @@ func (x *EvictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvictResponse.ProtoReflect.Descriptor instead.
 func (*EvictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
 }
 
 type DisbandRequest struct {
@@ -3324,7 +3672,7 @@ type DisbandRequest struct {
 
 func (x *DisbandRequest) Reset() {
 	*x = DisbandRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3684,7 @@ func (x *DisbandRequest) String() string {
 func (*DisbandRequest) ProtoMessage() {}
 
 func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[60]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3697,7 @@ func (x *DisbandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandRequest.ProtoReflect.Descriptor instead.
 func (*DisbandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
 }
 
 type DisbandResponse struct {
@@ -3360,7 +3708,7 @@ type DisbandResponse struct {
 
 func (x *DisbandResponse) Reset() {
 	*x = DisbandResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3372,7 +3720,7 @@ func (x *DisbandResponse) String() string {
 func (*DisbandResponse) ProtoMessage() {}
 
 func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[61]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3385,7 +3733,7 @@ func (x *DisbandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisbandResponse.ProtoReflect.Descriptor instead.
 func (*DisbandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
 }
 
 type DissolvePageRequest struct {
@@ -3397,7 +3745,7 @@ type DissolvePageRequest struct {
 
 func (x *DissolvePageRequest) Reset() {
 	*x = DissolvePageRequest{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3409,7 +3757,7 @@ func (x *DissolvePageRequest) String() string {
 func (*DissolvePageRequest) ProtoMessage() {}
 
 func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[62]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3422,7 +3770,7 @@ func (x *DissolvePageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageRequest.ProtoReflect.Descriptor instead.
 func (*DissolvePageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *DissolvePageRequest) GetAfter() uint64 {
@@ -3440,7 +3788,7 @@ type DissolvePageResponse struct {
 
 func (x *DissolvePageResponse) Reset() {
 	*x = DissolvePageResponse{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3452,7 +3800,7 @@ func (x *DissolvePageResponse) String() string {
 func (*DissolvePageResponse) ProtoMessage() {}
 
 func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[63]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3465,7 +3813,7 @@ func (x *DissolvePageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DissolvePageResponse.ProtoReflect.Descriptor instead.
 func (*DissolvePageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
 }
 
 // GroupCreated is the first event of a group.
@@ -3478,7 +3826,7 @@ type GroupCreated struct {
 
 func (x *GroupCreated) Reset() {
 	*x = GroupCreated{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3490,7 +3838,7 @@ func (x *GroupCreated) String() string {
 func (*GroupCreated) ProtoMessage() {}
 
 func (x *GroupCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[64]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3503,7 +3851,7 @@ func (x *GroupCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupCreated.ProtoReflect.Descriptor instead.
 func (*GroupCreated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *GroupCreated) GetName() string {
@@ -3525,7 +3873,7 @@ type MemberJoined struct {
 
 func (x *MemberJoined) Reset() {
 	*x = MemberJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3885,7 @@ func (x *MemberJoined) String() string {
 func (*MemberJoined) ProtoMessage() {}
 
 func (x *MemberJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[65]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3898,7 @@ func (x *MemberJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberJoined.ProtoReflect.Descriptor instead.
 func (*MemberJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MemberJoined) GetUserId() string {
@@ -3570,7 +3918,7 @@ type MemberLeft struct {
 
 func (x *MemberLeft) Reset() {
 	*x = MemberLeft{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3930,7 @@ func (x *MemberLeft) String() string {
 func (*MemberLeft) ProtoMessage() {}
 
 func (x *MemberLeft) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[66]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3943,7 @@ func (x *MemberLeft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberLeft.ProtoReflect.Descriptor instead.
 func (*MemberLeft) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *MemberLeft) GetUserId() string {
@@ -3616,7 +3964,7 @@ type MemberRemoved struct {
 
 func (x *MemberRemoved) Reset() {
 	*x = MemberRemoved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3976,7 @@ func (x *MemberRemoved) String() string {
 func (*MemberRemoved) ProtoMessage() {}
 
 func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[67]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3989,7 @@ func (x *MemberRemoved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberRemoved.ProtoReflect.Descriptor instead.
 func (*MemberRemoved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MemberRemoved) GetUserId() string {
@@ -3663,7 +4011,7 @@ type RoleChanged struct {
 
 func (x *RoleChanged) Reset() {
 	*x = RoleChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3675,7 +4023,7 @@ func (x *RoleChanged) String() string {
 func (*RoleChanged) ProtoMessage() {}
 
 func (x *RoleChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[68]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +4036,7 @@ func (x *RoleChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoleChanged.ProtoReflect.Descriptor instead.
 func (*RoleChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RoleChanged) GetUserId() string {
@@ -3708,19 +4056,21 @@ func (x *RoleChanged) GetRole() Role {
 // GroupChanged is sent to members when the name, announcement or settings change. It contains all current
 // values.
 type GroupChanged struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Announcement  string                 `protobuf:"bytes,2,opt,name=announcement,proto3" json:"announcement,omitempty"`
-	Permissions   *Permissions           `protobuf:"bytes,3,opt,name=permissions,proto3" json:"permissions,omitempty"`
-	HistoryHidden bool                   `protobuf:"varint,4,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
-	JoinRule      JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Name            string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Username        string                 `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"` // Set while the chat is public.
+	Announcement    string                 `protobuf:"bytes,2,opt,name=announcement,proto3" json:"announcement,omitempty"`
+	Permissions     *Permissions           `protobuf:"bytes,3,opt,name=permissions,proto3" json:"permissions,omitempty"`
+	HistoryHidden   bool                   `protobuf:"varint,4,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
+	JoinRule        JoinRule               `protobuf:"varint,5,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	SlowModeSeconds uint32                 `protobuf:"varint,6,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // Zero means that slow mode is off.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3732,7 +4082,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[69]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3745,12 +4095,19 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GroupChanged) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *GroupChanged) GetUsername() string {
+	if x != nil {
+		return x.Username
 	}
 	return ""
 }
@@ -3783,6 +4140,51 @@ func (x *GroupChanged) GetJoinRule() JoinRule {
 	return JoinRule_JOIN_RULE_UNSPECIFIED
 }
 
+func (x *GroupChanged) GetSlowModeSeconds() uint32 {
+	if x != nil {
+		return x.SlowModeSeconds
+	}
+	return 0
+}
+
+// GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
+// the new photo.
+type GroupPhotoChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupPhotoChanged) Reset() {
+	*x = GroupPhotoChanged{}
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupPhotoChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupPhotoChanged) ProtoMessage() {}
+
+func (x *GroupPhotoChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupPhotoChanged.ProtoReflect.Descriptor instead.
+func (*GroupPhotoChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+}
+
 // GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event.
 type GroupDissolved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3792,7 +4194,7 @@ type GroupDissolved struct {
 
 func (x *GroupDissolved) Reset() {
 	*x = GroupDissolved{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +4206,7 @@ func (x *GroupDissolved) String() string {
 func (*GroupDissolved) ProtoMessage() {}
 
 func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[70]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +4219,7 @@ func (x *GroupDissolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupDissolved.ProtoReflect.Descriptor instead.
 func (*GroupDissolved) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
 }
 
 // MembersJoined is sent instead of MemberJoined when several users are added at once.
@@ -3830,7 +4232,7 @@ type MembersJoined struct {
 
 func (x *MembersJoined) Reset() {
 	*x = MembersJoined{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +4244,7 @@ func (x *MembersJoined) String() string {
 func (*MembersJoined) ProtoMessage() {}
 
 func (x *MembersJoined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[71]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +4257,7 @@ func (x *MembersJoined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersJoined.ProtoReflect.Descriptor instead.
 func (*MembersJoined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MembersJoined) GetUserIds() []string {
@@ -3875,7 +4277,7 @@ type InvitationReceived struct {
 
 func (x *InvitationReceived) Reset() {
 	*x = InvitationReceived{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4289,7 @@ func (x *InvitationReceived) String() string {
 func (*InvitationReceived) ProtoMessage() {}
 
 func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[72]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4302,7 @@ func (x *InvitationReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationReceived.ProtoReflect.Descriptor instead.
 func (*InvitationReceived) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{72}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *InvitationReceived) GetInvitation() *Invitation {
@@ -3921,7 +4323,7 @@ type InvitationEnded struct {
 
 func (x *InvitationEnded) Reset() {
 	*x = InvitationEnded{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3933,7 +4335,7 @@ func (x *InvitationEnded) String() string {
 func (*InvitationEnded) ProtoMessage() {}
 
 func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[73]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3946,7 +4348,7 @@ func (x *InvitationEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitationEnded.ProtoReflect.Descriptor instead.
 func (*InvitationEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{73}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *InvitationEnded) GetConversationId() uint64 {
@@ -3970,7 +4372,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3982,7 +4384,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[74]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3995,7 +4397,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{74}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Ban) GetUserId() string {
@@ -4039,7 +4441,7 @@ type InvitedPerson struct {
 
 func (x *InvitedPerson) Reset() {
 	*x = InvitedPerson{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4051,7 +4453,7 @@ func (x *InvitedPerson) String() string {
 func (*InvitedPerson) ProtoMessage() {}
 
 func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[75]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4064,7 +4466,7 @@ func (x *InvitedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvitedPerson.ProtoReflect.Descriptor instead.
 func (*InvitedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{75}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *InvitedPerson) GetUserId() string {
@@ -4107,7 +4509,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4521,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[76]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4534,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{76}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Invitation) GetConversationId() uint64 {
@@ -4167,7 +4569,7 @@ type Adder struct {
 
 func (x *Adder) Reset() {
 	*x = Adder{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4581,7 @@ func (x *Adder) String() string {
 func (*Adder) ProtoMessage() {}
 
 func (x *Adder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[77]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4192,7 +4594,7 @@ func (x *Adder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adder.ProtoReflect.Descriptor instead.
 func (*Adder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{77}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Adder) GetConversationIds() []uint64 {
@@ -4220,7 +4622,7 @@ type GroupAddQuota struct {
 
 func (x *GroupAddQuota) Reset() {
 	*x = GroupAddQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4232,7 +4634,7 @@ func (x *GroupAddQuota) String() string {
 func (*GroupAddQuota) ProtoMessage() {}
 
 func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[78]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4245,7 +4647,7 @@ func (x *GroupAddQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupAddQuota.ProtoReflect.Descriptor instead.
 func (*GroupAddQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{78}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *GroupAddQuota) GetAddedUntil() int64 {
@@ -4266,7 +4668,7 @@ type ChannelInviteQuota struct {
 
 func (x *ChannelInviteQuota) Reset() {
 	*x = ChannelInviteQuota{}
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4680,7 @@ func (x *ChannelInviteQuota) String() string {
 func (*ChannelInviteQuota) ProtoMessage() {}
 
 func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_groups_groups_proto_msgTypes[79]
+	mi := &file_actors_feature_groups_groups_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4693,7 @@ func (x *ChannelInviteQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelInviteQuota.ProtoReflect.Descriptor instead.
 func (*ChannelInviteQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{79}
+	return file_actors_feature_groups_groups_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ChannelInviteQuota) GetCountsUntil() int64 {
@@ -4305,11 +4707,12 @@ var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
+	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xbd\x02\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
-	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12(\n" +
+	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x01R\x04name\x12\x1a\n" +
+	"\x05photo\x18\x1e \x01(\tB\x04\xb8\xb5\x18\x04R\x05photo\x12(\n" +
 	"\fannouncement\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\fannouncement\x12\x19\n" +
 	"\buser_ids\x18\x04 \x03(\tR\auserIds\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
@@ -4322,10 +4725,11 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xf0\x05\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\xec\x06\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\"\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18\x1e \x01(\tR\x05photo\x12\"\n" +
 	"\fannouncement\x18\x03 \x01(\tR\fannouncement\x12\x18\n" +
 	"\amembers\x18\x04 \x01(\rR\amembers\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
@@ -4339,7 +4743,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
 	"signatures\x18\v \x01(\bR\n" +
 	"signatures\x12\x14\n" +
-	"\x05large\x18\f \x01(\bR\x05large\x12+\n" +
+	"\x05large\x18\f \x01(\bR\x05large\x12\x1a\n" +
+	"\busername\x18\x1a \x01(\tR\busername\x12\x1c\n" +
+	"\tprotected\x18\x1b \x01(\bR\tprotected\x12+\n" +
 	"\x06rights\x18\x0e \x03(\x0e2\x13.kith.v1.Right.KindR\x06rights\x12)\n" +
 	"\x05roles\x18\x0f \x03(\v2\x13.kith.v1.CustomRoleR\x05roles\x12$\n" +
 	"\x02me\x18\x10 \x01(\v2\x14.kith.v1.GroupMemberR\x02me\x12\x1a\n" +
@@ -4347,7 +4753,24 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x0eneeds_approval\x18\x12 \x01(\bR\rneedsApproval\x12\x1c\n" +
 	"\trequested\x18\x13 \x01(\bR\trequested\x12*\n" +
 	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMs\x12\x19\n" +
-	"\btribe_id\x18\x15 \x01(\x04R\atribeIdJ\x04\b\r\x10\x0e\"\x84\x01\n" +
+	"\btribe_id\x18\x15 \x01(\x04R\atribeId\x12*\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSecondsJ\x04\b\r\x10\x0e\"m\n" +
+	"\x14GroupActivityRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x16\n" +
+	"\x06before\x18\x03 \x01(\x04R\x06before\"Y\n" +
+	"\x15GroupActivityResponse\x12,\n" +
+	"\x05items\x18\x01 \x03(\v2\x16.kith.v1.GroupActivityR\x05items\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x83\x01\n" +
+	"\x17SetGroupUsernameRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12 \n" +
+	"\busername\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01R\busername\"\x1a\n" +
+	"\x18SetGroupUsernameResponse\"6\n" +
+	"\x18GroupUsernameLostRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\"\x1b\n" +
+	"\x19GroupUsernameLostResponse\"\x84\x01\n" +
 	"\x13GroupMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
@@ -4473,20 +4896,24 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\x12!\n" +
 	"\x04role\x18\x04 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x11\n" +
-	"\x0fSetRoleResponse\"\x96\x03\n" +
+	"\x0fSetRoleResponse\"\x88\x04\n" +
 	"\x12ChangeGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1d\n" +
-	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12-\n" +
-	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x01R\fannouncement\x88\x01\x01\x126\n" +
+	"\x04name\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x01H\x00R\x04name\x88\x01\x01\x12\x1f\n" +
+	"\x05photo\x18\x1e \x01(\tB\x04\xb8\xb5\x18\x04H\x01R\x05photo\x88\x01\x01\x12-\n" +
+	"\fannouncement\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x01H\x02R\fannouncement\x88\x01\x01\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12*\n" +
-	"\x0ehistory_hidden\x18\x06 \x01(\bH\x02R\rhistoryHidden\x88\x01\x01\x12.\n" +
+	"\x0ehistory_hidden\x18\x06 \x01(\bH\x03R\rhistoryHidden\x88\x01\x01\x12.\n" +
 	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12)\n" +
-	"\x10withhold_nothing\x18\b \x01(\bR\x0fwithholdNothingB\a\n" +
-	"\x05_nameB\x0f\n" +
+	"\x10withhold_nothing\x18\b \x01(\bR\x0fwithholdNothing\x12/\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rH\x04R\x0fslowModeSeconds\x88\x01\x01B\a\n" +
+	"\x05_nameB\b\n" +
+	"\x06_photoB\x0f\n" +
 	"\r_announcementB\x11\n" +
-	"\x0f_history_hidden\"\x15\n" +
+	"\x0f_history_hiddenB\x14\n" +
+	"\x12_slow_mode_seconds\"\x15\n" +
 	"\x13ChangeGroupResponse\"Y\n" +
 	"\x0fDissolveRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
@@ -4545,13 +4972,16 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:\f\x92\xb5\x18\b\b3\x10\x02\x18\x01 \x01\"W\n" +
 	"\vRoleChanged\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
-	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\f\x92\xb5\x18\b\b4\x10\x02\x18\x01 \x01\"\xe3\x01\n" +
+	"\x04role\x18\x02 \x01(\x0e2\r.kith.v1.RoleR\x04role:\f\x92\xb5\x18\b\b4\x10\x02\x18\x01 \x01\"\xab\x02\n" +
 	"\fGroupChanged\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\busername\x18\t \x01(\tR\busername\x12\"\n" +
 	"\fannouncement\x18\x02 \x01(\tR\fannouncement\x126\n" +
 	"\vpermissions\x18\x03 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x04 \x01(\bR\rhistoryHidden\x12.\n" +
-	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\"\x1e\n" +
+	"\tjoin_rule\x18\x05 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12*\n" +
+	"\x11slow_mode_seconds\x18\x06 \x01(\rR\x0fslowModeSeconds:\f\x92\xb5\x18\b\b5\x10\x02\x18\x01 \x01\" \n" +
+	"\x11GroupPhotoChanged:\v\x92\xb5\x18\a\b\x80\a\x10\x02\x18\x01\"\x1e\n" +
 	"\x0eGroupDissolved:\f\x92\xb5\x18\b\b6\x10\x02\x18\x01 \x01\"8\n" +
 	"\rMembersJoined\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds:\f\x92\xb5\x18\b\b7\x10\x02\x18\x01 \x01\"U\n" +
@@ -4585,12 +5015,13 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\vadded_until\x18\x02 \x01(\x03R\n" +
 	"addedUntil:;\x9a\xb5\x187\b6\x1a-to limit how often you can be added to groups0\x01@\x01X\x01J\x04\b\x01\x10\x02\"\x84\x01\n" +
 	"\x12ChannelInviteQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\xb8&\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:K\x9a\xb5\x18G\b7\x1a=to limit how many people a channel’s subscribers can invite0\x03@\x01X\x012\x82)\n" +
 	"\x06Groups\x12O\n" +
 	"\x06Create\x12\x1b.kith.v1.CreateGroupRequest\x1a\x1c.kith.v1.CreateGroupResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetGroupRequest\x1a\x19.kith.v1.GetGroupResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12f\n" +
-	"\aMembers\x12\x1c.kith.v1.GroupMembersRequest\x1a\x1d.kith.v1.GroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12T\n" +
+	"\aMembers\x12\x1c.kith.v1.GroupMembersRequest\x1a\x1d.kith.v1.GroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12g\n" +
+	"\bActivity\x12\x1d.kith.v1.GroupActivityRequest\x1a\x1e.kith.v1.GroupActivityResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12T\n" +
 	"\x06Invite\x12\x16.kith.v1.InviteRequest\x1a\x17.kith.v1.InviteResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
 	"\tInviteAll\x12\x19.kith.v1.InviteAllRequest\x1a\x1a.kith.v1.InviteAllResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12N\n" +
 	"\x04Join\x12\x14.kith.v1.JoinRequest\x1a\x15.kith.v1.JoinResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12I\n" +
@@ -4603,7 +5034,10 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\x04Bans\x12\x14.kith.v1.BansRequest\x1a\x15.kith.v1.BansResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12U\n" +
 	"\x05Unban\x12\x15.kith.v1.UnbanRequest\x1a\x16.kith.v1.UnbanResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12Y\n" +
 	"\aSetRole\x12\x17.kith.v1.SetRoleRequest\x1a\x18.kith.v1.SetRoleResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12b\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12^\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeGroupRequest\x1a\x1c.kith.v1.ChangeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12|\n" +
+	"\vSetUsername\x12 .kith.v1.SetGroupUsernameRequest\x1a!.kith.v1.SetGroupUsernameResponse\"(\x8a\xb5\x18$\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x9a\x01\busername\x12a\n" +
+	"\fUsernameLost\x12!.kith.v1.GroupUsernameLostRequest\x1a\".kith.v1.GroupUsernameLostResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12^\n" +
 	"\bDissolve\x12\x18.kith.v1.DissolveRequest\x1a\x19.kith.v1.DissolveResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12o\n" +
 	"\n" +
 	"GetMembers\x12\x1f.kith.v1.GetGroupMembersRequest\x1a .kith.v1.GetGroupMembersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12n\n" +
@@ -4663,270 +5097,285 @@ func file_actors_feature_groups_groups_proto_rawDescGZIP() []byte {
 	return file_actors_feature_groups_groups_proto_rawDescData
 }
 
-var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_actors_feature_groups_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_actors_feature_groups_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),          // 0: kith.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil),         // 1: kith.v1.CreateGroupResponse
 	(*GetGroupRequest)(nil),             // 2: kith.v1.GetGroupRequest
 	(*GetGroupResponse)(nil),            // 3: kith.v1.GetGroupResponse
-	(*GroupMembersRequest)(nil),         // 4: kith.v1.GroupMembersRequest
-	(*GroupMembersResponse)(nil),        // 5: kith.v1.GroupMembersResponse
-	(*GroupMember)(nil),                 // 6: kith.v1.GroupMember
-	(*GetGroupMembersRequest)(nil),      // 7: kith.v1.GetGroupMembersRequest
-	(*GetGroupMembersResponse)(nil),     // 8: kith.v1.GetGroupMembersResponse
-	(*InviteRequest)(nil),               // 9: kith.v1.InviteRequest
-	(*InviteResponse)(nil),              // 10: kith.v1.InviteResponse
-	(*InviteAllRequest)(nil),            // 11: kith.v1.InviteAllRequest
-	(*InviteAllResponse)(nil),           // 12: kith.v1.InviteAllResponse
-	(*AddedByRequest)(nil),              // 13: kith.v1.AddedByRequest
-	(*AddedByResponse)(nil),             // 14: kith.v1.AddedByResponse
-	(*VoidInvitationsRequest)(nil),      // 15: kith.v1.VoidInvitationsRequest
-	(*VoidInvitationsResponse)(nil),     // 16: kith.v1.VoidInvitationsResponse
-	(*InvitationsRequest)(nil),          // 17: kith.v1.InvitationsRequest
-	(*InvitationsResponse)(nil),         // 18: kith.v1.InvitationsResponse
-	(*DeclineInvitationRequest)(nil),    // 19: kith.v1.DeclineInvitationRequest
-	(*DeclineInvitationResponse)(nil),   // 20: kith.v1.DeclineInvitationResponse
-	(*MayAddRequest)(nil),               // 21: kith.v1.MayAddRequest
-	(*MayAddResponse)(nil),              // 22: kith.v1.MayAddResponse
-	(*InvitedRequest)(nil),              // 23: kith.v1.InvitedRequest
-	(*InvitedResponse)(nil),             // 24: kith.v1.InvitedResponse
-	(*UninvitedRequest)(nil),            // 25: kith.v1.UninvitedRequest
-	(*UninvitedResponse)(nil),           // 26: kith.v1.UninvitedResponse
-	(*InvitationEndsRequest)(nil),       // 27: kith.v1.InvitationEndsRequest
-	(*InvitationEndsResponse)(nil),      // 28: kith.v1.InvitationEndsResponse
-	(*JoinRequest)(nil),                 // 29: kith.v1.JoinRequest
-	(*JoinResponse)(nil),                // 30: kith.v1.JoinResponse
-	(*LeaveRequest)(nil),                // 31: kith.v1.LeaveRequest
-	(*LeaveResponse)(nil),               // 32: kith.v1.LeaveResponse
-	(*RemoveRequest)(nil),               // 33: kith.v1.RemoveRequest
-	(*RemoveResponse)(nil),              // 34: kith.v1.RemoveResponse
-	(*BansRequest)(nil),                 // 35: kith.v1.BansRequest
-	(*BansResponse)(nil),                // 36: kith.v1.BansResponse
-	(*BannedUser)(nil),                  // 37: kith.v1.BannedUser
-	(*UnbanRequest)(nil),                // 38: kith.v1.UnbanRequest
-	(*UnbanResponse)(nil),               // 39: kith.v1.UnbanResponse
-	(*SetRoleRequest)(nil),              // 40: kith.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),             // 41: kith.v1.SetRoleResponse
-	(*ChangeGroupRequest)(nil),          // 42: kith.v1.ChangeGroupRequest
-	(*ChangeGroupResponse)(nil),         // 43: kith.v1.ChangeGroupResponse
-	(*DissolveRequest)(nil),             // 44: kith.v1.DissolveRequest
-	(*DissolveResponse)(nil),            // 45: kith.v1.DissolveResponse
-	(*MemberIdsRequest)(nil),            // 46: kith.v1.MemberIdsRequest
-	(*MemberIdsResponse)(nil),           // 47: kith.v1.MemberIdsResponse
-	(*MembersToInviteRequest)(nil),      // 48: kith.v1.MembersToInviteRequest
-	(*MembersToInviteResponse)(nil),     // 49: kith.v1.MembersToInviteResponse
-	(*ReviewJoinedRequest)(nil),         // 50: kith.v1.ReviewJoinedRequest
-	(*ReviewJoinedResponse)(nil),        // 51: kith.v1.ReviewJoinedResponse
-	(*ReviewAddedRequest)(nil),          // 52: kith.v1.ReviewAddedRequest
-	(*ReviewAddedResponse)(nil),         // 53: kith.v1.ReviewAddedResponse
-	(*UndoAddingRequest)(nil),           // 54: kith.v1.UndoAddingRequest
-	(*UndoAddingResponse)(nil),          // 55: kith.v1.UndoAddingResponse
-	(*RemoveMinorRequest)(nil),          // 56: kith.v1.RemoveMinorRequest
-	(*RemoveMinorResponse)(nil),         // 57: kith.v1.RemoveMinorResponse
-	(*EvictRequest)(nil),                // 58: kith.v1.EvictRequest
-	(*EvictResponse)(nil),               // 59: kith.v1.EvictResponse
-	(*DisbandRequest)(nil),              // 60: kith.v1.DisbandRequest
-	(*DisbandResponse)(nil),             // 61: kith.v1.DisbandResponse
-	(*DissolvePageRequest)(nil),         // 62: kith.v1.DissolvePageRequest
-	(*DissolvePageResponse)(nil),        // 63: kith.v1.DissolvePageResponse
-	(*GroupCreated)(nil),                // 64: kith.v1.GroupCreated
-	(*MemberJoined)(nil),                // 65: kith.v1.MemberJoined
-	(*MemberLeft)(nil),                  // 66: kith.v1.MemberLeft
-	(*MemberRemoved)(nil),               // 67: kith.v1.MemberRemoved
-	(*RoleChanged)(nil),                 // 68: kith.v1.RoleChanged
-	(*GroupChanged)(nil),                // 69: kith.v1.GroupChanged
-	(*GroupDissolved)(nil),              // 70: kith.v1.GroupDissolved
-	(*MembersJoined)(nil),               // 71: kith.v1.MembersJoined
-	(*InvitationReceived)(nil),          // 72: kith.v1.InvitationReceived
-	(*InvitationEnded)(nil),             // 73: kith.v1.InvitationEnded
-	(*Ban)(nil),                         // 74: kith.v1.Ban
-	(*InvitedPerson)(nil),               // 75: kith.v1.InvitedPerson
-	(*Invitation)(nil),                  // 76: kith.v1.Invitation
-	(*Adder)(nil),                       // 77: kith.v1.Adder
-	(*GroupAddQuota)(nil),               // 78: kith.v1.GroupAddQuota
-	(*ChannelInviteQuota)(nil),          // 79: kith.v1.ChannelInviteQuota
-	(*Permissions)(nil),                 // 80: kith.v1.Permissions
-	(JoinRule)(0),                       // 81: kith.v1.JoinRule
-	(Role)(0),                           // 82: kith.v1.Role
-	(Conversation_Type)(0),              // 83: kith.v1.Conversation.Type
-	(Right_Kind)(0),                     // 84: kith.v1.Right.Kind
-	(*CustomRole)(nil),                  // 85: kith.v1.CustomRole
-	(*Restriction)(nil),                 // 86: kith.v1.Restriction
-	(Admission_How)(0),                  // 87: kith.v1.Admission.How
-	(*MemberAttribute)(nil),             // 88: kith.v1.MemberAttribute
-	(*CreateCustomRoleRequest)(nil),     // 89: kith.v1.CreateCustomRoleRequest
-	(*ChangeCustomRoleRequest)(nil),     // 90: kith.v1.ChangeCustomRoleRequest
-	(*DeleteCustomRoleRequest)(nil),     // 91: kith.v1.DeleteCustomRoleRequest
-	(*AssignRolesRequest)(nil),          // 92: kith.v1.AssignRolesRequest
-	(*SetMemberTitleRequest)(nil),       // 93: kith.v1.SetMemberTitleRequest
-	(*SetMemberAttributesRequest)(nil),  // 94: kith.v1.SetMemberAttributesRequest
-	(*RestrictMemberRequest)(nil),       // 95: kith.v1.RestrictMemberRequest
-	(*SanctionEndsRequest)(nil),         // 96: kith.v1.SanctionEndsRequest
-	(*AskToJoinRequest)(nil),            // 97: kith.v1.AskToJoinRequest
-	(*WithdrawJoinRequestRequest)(nil),  // 98: kith.v1.WithdrawJoinRequestRequest
-	(*ListJoinRequestsRequest)(nil),     // 99: kith.v1.ListJoinRequestsRequest
-	(*DecideJoinRequestRequest)(nil),    // 100: kith.v1.DecideJoinRequestRequest
-	(*OwnJoinRequestsRequest)(nil),      // 101: kith.v1.OwnJoinRequestsRequest
-	(*NoteJoinRequestRequest)(nil),      // 102: kith.v1.NoteJoinRequestRequest
-	(*EndJoinRequestsRequest)(nil),      // 103: kith.v1.EndJoinRequestsRequest
-	(*CreateInviteLinkRequest)(nil),     // 104: kith.v1.CreateInviteLinkRequest
-	(*ListInviteLinksRequest)(nil),      // 105: kith.v1.ListInviteLinksRequest
-	(*RevokeInviteLinkRequest)(nil),     // 106: kith.v1.RevokeInviteLinkRequest
-	(*AdminLogRequest)(nil),             // 107: kith.v1.AdminLogRequest
-	(*PurgeAdminLogRequest)(nil),        // 108: kith.v1.PurgeAdminLogRequest
-	(*CreateCustomRoleResponse)(nil),    // 109: kith.v1.CreateCustomRoleResponse
-	(*ChangeCustomRoleResponse)(nil),    // 110: kith.v1.ChangeCustomRoleResponse
-	(*DeleteCustomRoleResponse)(nil),    // 111: kith.v1.DeleteCustomRoleResponse
-	(*AssignRolesResponse)(nil),         // 112: kith.v1.AssignRolesResponse
-	(*SetMemberTitleResponse)(nil),      // 113: kith.v1.SetMemberTitleResponse
-	(*SetMemberAttributesResponse)(nil), // 114: kith.v1.SetMemberAttributesResponse
-	(*RestrictMemberResponse)(nil),      // 115: kith.v1.RestrictMemberResponse
-	(*SanctionEndsResponse)(nil),        // 116: kith.v1.SanctionEndsResponse
-	(*AskToJoinResponse)(nil),           // 117: kith.v1.AskToJoinResponse
-	(*WithdrawJoinRequestResponse)(nil), // 118: kith.v1.WithdrawJoinRequestResponse
-	(*ListJoinRequestsResponse)(nil),    // 119: kith.v1.ListJoinRequestsResponse
-	(*DecideJoinRequestResponse)(nil),   // 120: kith.v1.DecideJoinRequestResponse
-	(*OwnJoinRequestsResponse)(nil),     // 121: kith.v1.OwnJoinRequestsResponse
-	(*NoteJoinRequestResponse)(nil),     // 122: kith.v1.NoteJoinRequestResponse
-	(*EndJoinRequestsResponse)(nil),     // 123: kith.v1.EndJoinRequestsResponse
-	(*CreateInviteLinkResponse)(nil),    // 124: kith.v1.CreateInviteLinkResponse
-	(*ListInviteLinksResponse)(nil),     // 125: kith.v1.ListInviteLinksResponse
-	(*RevokeInviteLinkResponse)(nil),    // 126: kith.v1.RevokeInviteLinkResponse
-	(*AdminLogResponse)(nil),            // 127: kith.v1.AdminLogResponse
-	(*PurgeAdminLogResponse)(nil),       // 128: kith.v1.PurgeAdminLogResponse
+	(*GroupActivityRequest)(nil),        // 4: kith.v1.GroupActivityRequest
+	(*GroupActivityResponse)(nil),       // 5: kith.v1.GroupActivityResponse
+	(*SetGroupUsernameRequest)(nil),     // 6: kith.v1.SetGroupUsernameRequest
+	(*SetGroupUsernameResponse)(nil),    // 7: kith.v1.SetGroupUsernameResponse
+	(*GroupUsernameLostRequest)(nil),    // 8: kith.v1.GroupUsernameLostRequest
+	(*GroupUsernameLostResponse)(nil),   // 9: kith.v1.GroupUsernameLostResponse
+	(*GroupMembersRequest)(nil),         // 10: kith.v1.GroupMembersRequest
+	(*GroupMembersResponse)(nil),        // 11: kith.v1.GroupMembersResponse
+	(*GroupMember)(nil),                 // 12: kith.v1.GroupMember
+	(*GetGroupMembersRequest)(nil),      // 13: kith.v1.GetGroupMembersRequest
+	(*GetGroupMembersResponse)(nil),     // 14: kith.v1.GetGroupMembersResponse
+	(*InviteRequest)(nil),               // 15: kith.v1.InviteRequest
+	(*InviteResponse)(nil),              // 16: kith.v1.InviteResponse
+	(*InviteAllRequest)(nil),            // 17: kith.v1.InviteAllRequest
+	(*InviteAllResponse)(nil),           // 18: kith.v1.InviteAllResponse
+	(*AddedByRequest)(nil),              // 19: kith.v1.AddedByRequest
+	(*AddedByResponse)(nil),             // 20: kith.v1.AddedByResponse
+	(*VoidInvitationsRequest)(nil),      // 21: kith.v1.VoidInvitationsRequest
+	(*VoidInvitationsResponse)(nil),     // 22: kith.v1.VoidInvitationsResponse
+	(*InvitationsRequest)(nil),          // 23: kith.v1.InvitationsRequest
+	(*InvitationsResponse)(nil),         // 24: kith.v1.InvitationsResponse
+	(*DeclineInvitationRequest)(nil),    // 25: kith.v1.DeclineInvitationRequest
+	(*DeclineInvitationResponse)(nil),   // 26: kith.v1.DeclineInvitationResponse
+	(*MayAddRequest)(nil),               // 27: kith.v1.MayAddRequest
+	(*MayAddResponse)(nil),              // 28: kith.v1.MayAddResponse
+	(*InvitedRequest)(nil),              // 29: kith.v1.InvitedRequest
+	(*InvitedResponse)(nil),             // 30: kith.v1.InvitedResponse
+	(*UninvitedRequest)(nil),            // 31: kith.v1.UninvitedRequest
+	(*UninvitedResponse)(nil),           // 32: kith.v1.UninvitedResponse
+	(*InvitationEndsRequest)(nil),       // 33: kith.v1.InvitationEndsRequest
+	(*InvitationEndsResponse)(nil),      // 34: kith.v1.InvitationEndsResponse
+	(*JoinRequest)(nil),                 // 35: kith.v1.JoinRequest
+	(*JoinResponse)(nil),                // 36: kith.v1.JoinResponse
+	(*LeaveRequest)(nil),                // 37: kith.v1.LeaveRequest
+	(*LeaveResponse)(nil),               // 38: kith.v1.LeaveResponse
+	(*RemoveRequest)(nil),               // 39: kith.v1.RemoveRequest
+	(*RemoveResponse)(nil),              // 40: kith.v1.RemoveResponse
+	(*BansRequest)(nil),                 // 41: kith.v1.BansRequest
+	(*BansResponse)(nil),                // 42: kith.v1.BansResponse
+	(*BannedUser)(nil),                  // 43: kith.v1.BannedUser
+	(*UnbanRequest)(nil),                // 44: kith.v1.UnbanRequest
+	(*UnbanResponse)(nil),               // 45: kith.v1.UnbanResponse
+	(*SetRoleRequest)(nil),              // 46: kith.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),             // 47: kith.v1.SetRoleResponse
+	(*ChangeGroupRequest)(nil),          // 48: kith.v1.ChangeGroupRequest
+	(*ChangeGroupResponse)(nil),         // 49: kith.v1.ChangeGroupResponse
+	(*DissolveRequest)(nil),             // 50: kith.v1.DissolveRequest
+	(*DissolveResponse)(nil),            // 51: kith.v1.DissolveResponse
+	(*MemberIdsRequest)(nil),            // 52: kith.v1.MemberIdsRequest
+	(*MemberIdsResponse)(nil),           // 53: kith.v1.MemberIdsResponse
+	(*MembersToInviteRequest)(nil),      // 54: kith.v1.MembersToInviteRequest
+	(*MembersToInviteResponse)(nil),     // 55: kith.v1.MembersToInviteResponse
+	(*ReviewJoinedRequest)(nil),         // 56: kith.v1.ReviewJoinedRequest
+	(*ReviewJoinedResponse)(nil),        // 57: kith.v1.ReviewJoinedResponse
+	(*ReviewAddedRequest)(nil),          // 58: kith.v1.ReviewAddedRequest
+	(*ReviewAddedResponse)(nil),         // 59: kith.v1.ReviewAddedResponse
+	(*UndoAddingRequest)(nil),           // 60: kith.v1.UndoAddingRequest
+	(*UndoAddingResponse)(nil),          // 61: kith.v1.UndoAddingResponse
+	(*RemoveMinorRequest)(nil),          // 62: kith.v1.RemoveMinorRequest
+	(*RemoveMinorResponse)(nil),         // 63: kith.v1.RemoveMinorResponse
+	(*EvictRequest)(nil),                // 64: kith.v1.EvictRequest
+	(*EvictResponse)(nil),               // 65: kith.v1.EvictResponse
+	(*DisbandRequest)(nil),              // 66: kith.v1.DisbandRequest
+	(*DisbandResponse)(nil),             // 67: kith.v1.DisbandResponse
+	(*DissolvePageRequest)(nil),         // 68: kith.v1.DissolvePageRequest
+	(*DissolvePageResponse)(nil),        // 69: kith.v1.DissolvePageResponse
+	(*GroupCreated)(nil),                // 70: kith.v1.GroupCreated
+	(*MemberJoined)(nil),                // 71: kith.v1.MemberJoined
+	(*MemberLeft)(nil),                  // 72: kith.v1.MemberLeft
+	(*MemberRemoved)(nil),               // 73: kith.v1.MemberRemoved
+	(*RoleChanged)(nil),                 // 74: kith.v1.RoleChanged
+	(*GroupChanged)(nil),                // 75: kith.v1.GroupChanged
+	(*GroupPhotoChanged)(nil),           // 76: kith.v1.GroupPhotoChanged
+	(*GroupDissolved)(nil),              // 77: kith.v1.GroupDissolved
+	(*MembersJoined)(nil),               // 78: kith.v1.MembersJoined
+	(*InvitationReceived)(nil),          // 79: kith.v1.InvitationReceived
+	(*InvitationEnded)(nil),             // 80: kith.v1.InvitationEnded
+	(*Ban)(nil),                         // 81: kith.v1.Ban
+	(*InvitedPerson)(nil),               // 82: kith.v1.InvitedPerson
+	(*Invitation)(nil),                  // 83: kith.v1.Invitation
+	(*Adder)(nil),                       // 84: kith.v1.Adder
+	(*GroupAddQuota)(nil),               // 85: kith.v1.GroupAddQuota
+	(*ChannelInviteQuota)(nil),          // 86: kith.v1.ChannelInviteQuota
+	(*Permissions)(nil),                 // 87: kith.v1.Permissions
+	(JoinRule)(0),                       // 88: kith.v1.JoinRule
+	(Role)(0),                           // 89: kith.v1.Role
+	(Conversation_Type)(0),              // 90: kith.v1.Conversation.Type
+	(Right_Kind)(0),                     // 91: kith.v1.Right.Kind
+	(*CustomRole)(nil),                  // 92: kith.v1.CustomRole
+	(*GroupActivity)(nil),               // 93: kith.v1.GroupActivity
+	(*Restriction)(nil),                 // 94: kith.v1.Restriction
+	(Admission_How)(0),                  // 95: kith.v1.Admission.How
+	(*MemberAttribute)(nil),             // 96: kith.v1.MemberAttribute
+	(*CreateCustomRoleRequest)(nil),     // 97: kith.v1.CreateCustomRoleRequest
+	(*ChangeCustomRoleRequest)(nil),     // 98: kith.v1.ChangeCustomRoleRequest
+	(*DeleteCustomRoleRequest)(nil),     // 99: kith.v1.DeleteCustomRoleRequest
+	(*AssignRolesRequest)(nil),          // 100: kith.v1.AssignRolesRequest
+	(*SetMemberTitleRequest)(nil),       // 101: kith.v1.SetMemberTitleRequest
+	(*SetMemberAttributesRequest)(nil),  // 102: kith.v1.SetMemberAttributesRequest
+	(*RestrictMemberRequest)(nil),       // 103: kith.v1.RestrictMemberRequest
+	(*SanctionEndsRequest)(nil),         // 104: kith.v1.SanctionEndsRequest
+	(*AskToJoinRequest)(nil),            // 105: kith.v1.AskToJoinRequest
+	(*WithdrawJoinRequestRequest)(nil),  // 106: kith.v1.WithdrawJoinRequestRequest
+	(*ListJoinRequestsRequest)(nil),     // 107: kith.v1.ListJoinRequestsRequest
+	(*DecideJoinRequestRequest)(nil),    // 108: kith.v1.DecideJoinRequestRequest
+	(*OwnJoinRequestsRequest)(nil),      // 109: kith.v1.OwnJoinRequestsRequest
+	(*NoteJoinRequestRequest)(nil),      // 110: kith.v1.NoteJoinRequestRequest
+	(*EndJoinRequestsRequest)(nil),      // 111: kith.v1.EndJoinRequestsRequest
+	(*CreateInviteLinkRequest)(nil),     // 112: kith.v1.CreateInviteLinkRequest
+	(*ListInviteLinksRequest)(nil),      // 113: kith.v1.ListInviteLinksRequest
+	(*RevokeInviteLinkRequest)(nil),     // 114: kith.v1.RevokeInviteLinkRequest
+	(*AdminLogRequest)(nil),             // 115: kith.v1.AdminLogRequest
+	(*PurgeAdminLogRequest)(nil),        // 116: kith.v1.PurgeAdminLogRequest
+	(*CreateCustomRoleResponse)(nil),    // 117: kith.v1.CreateCustomRoleResponse
+	(*ChangeCustomRoleResponse)(nil),    // 118: kith.v1.ChangeCustomRoleResponse
+	(*DeleteCustomRoleResponse)(nil),    // 119: kith.v1.DeleteCustomRoleResponse
+	(*AssignRolesResponse)(nil),         // 120: kith.v1.AssignRolesResponse
+	(*SetMemberTitleResponse)(nil),      // 121: kith.v1.SetMemberTitleResponse
+	(*SetMemberAttributesResponse)(nil), // 122: kith.v1.SetMemberAttributesResponse
+	(*RestrictMemberResponse)(nil),      // 123: kith.v1.RestrictMemberResponse
+	(*SanctionEndsResponse)(nil),        // 124: kith.v1.SanctionEndsResponse
+	(*AskToJoinResponse)(nil),           // 125: kith.v1.AskToJoinResponse
+	(*WithdrawJoinRequestResponse)(nil), // 126: kith.v1.WithdrawJoinRequestResponse
+	(*ListJoinRequestsResponse)(nil),    // 127: kith.v1.ListJoinRequestsResponse
+	(*DecideJoinRequestResponse)(nil),   // 128: kith.v1.DecideJoinRequestResponse
+	(*OwnJoinRequestsResponse)(nil),     // 129: kith.v1.OwnJoinRequestsResponse
+	(*NoteJoinRequestResponse)(nil),     // 130: kith.v1.NoteJoinRequestResponse
+	(*EndJoinRequestsResponse)(nil),     // 131: kith.v1.EndJoinRequestsResponse
+	(*CreateInviteLinkResponse)(nil),    // 132: kith.v1.CreateInviteLinkResponse
+	(*ListInviteLinksResponse)(nil),     // 133: kith.v1.ListInviteLinksResponse
+	(*RevokeInviteLinkResponse)(nil),    // 134: kith.v1.RevokeInviteLinkResponse
+	(*AdminLogResponse)(nil),            // 135: kith.v1.AdminLogResponse
+	(*PurgeAdminLogResponse)(nil),       // 136: kith.v1.PurgeAdminLogResponse
 }
 var file_actors_feature_groups_groups_proto_depIdxs = []int32{
-	80,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
-	81,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	80,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
-	81,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
-	82,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
-	83,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
-	84,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
-	85,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
-	6,   // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
-	6,   // 9: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	82,  // 10: kith.v1.GroupMember.role:type_name -> kith.v1.Role
-	86,  // 11: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
-	87,  // 12: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
-	88,  // 13: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
-	6,   // 14: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
-	76,  // 15: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
-	37,  // 16: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
-	82,  // 17: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
-	80,  // 18: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
-	81,  // 19: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
-	82,  // 20: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
-	80,  // 21: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
-	81,  // 22: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
-	76,  // 23: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
-	0,   // 24: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
-	2,   // 25: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
-	4,   // 26: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
-	9,   // 27: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
-	11,  // 28: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
-	29,  // 29: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
-	13,  // 30: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
-	15,  // 31: kith.v1.Groups.VoidInvitations:input_type -> kith.v1.VoidInvitationsRequest
-	17,  // 32: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
-	19,  // 33: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
-	31,  // 34: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
-	33,  // 35: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
-	35,  // 36: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
-	38,  // 37: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
-	40,  // 38: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
-	42,  // 39: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
-	44,  // 40: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
-	7,   // 41: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
-	89,  // 42: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
-	90,  // 43: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
-	91,  // 44: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
-	92,  // 45: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
-	93,  // 46: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
-	94,  // 47: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
-	95,  // 48: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
-	96,  // 49: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
-	97,  // 50: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
-	98,  // 51: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
-	99,  // 52: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
-	100, // 53: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
-	101, // 54: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
-	102, // 55: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
-	103, // 56: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
-	104, // 57: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
-	105, // 58: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
-	106, // 59: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
-	107, // 60: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
-	108, // 61: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
-	48,  // 62: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
-	46,  // 63: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
-	21,  // 64: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
-	23,  // 65: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
-	25,  // 66: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
-	27,  // 67: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
-	50,  // 68: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
-	52,  // 69: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
-	54,  // 70: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
-	56,  // 71: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
-	58,  // 72: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
-	60,  // 73: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
-	62,  // 74: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
-	1,   // 75: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
-	3,   // 76: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
-	5,   // 77: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
-	10,  // 78: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
-	12,  // 79: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
-	30,  // 80: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
-	14,  // 81: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
-	16,  // 82: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
-	18,  // 83: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
-	20,  // 84: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
-	32,  // 85: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
-	34,  // 86: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
-	36,  // 87: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
-	39,  // 88: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
-	41,  // 89: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
-	43,  // 90: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
-	45,  // 91: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
-	8,   // 92: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
-	109, // 93: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
-	110, // 94: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
-	111, // 95: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
-	112, // 96: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
-	113, // 97: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
-	114, // 98: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
-	115, // 99: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
-	116, // 100: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
-	117, // 101: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
-	118, // 102: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
-	119, // 103: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
-	120, // 104: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
-	121, // 105: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
-	122, // 106: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
-	123, // 107: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
-	124, // 108: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
-	125, // 109: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
-	126, // 110: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
-	127, // 111: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
-	128, // 112: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
-	49,  // 113: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
-	47,  // 114: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
-	22,  // 115: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
-	24,  // 116: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
-	26,  // 117: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
-	28,  // 118: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
-	51,  // 119: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
-	53,  // 120: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
-	55,  // 121: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
-	57,  // 122: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
-	59,  // 123: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
-	61,  // 124: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
-	63,  // 125: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
-	75,  // [75:126] is the sub-list for method output_type
-	24,  // [24:75] is the sub-list for method input_type
-	24,  // [24:24] is the sub-list for extension type_name
-	24,  // [24:24] is the sub-list for extension extendee
-	0,   // [0:24] is the sub-list for field type_name
+	87,  // 0: kith.v1.CreateGroupRequest.permissions:type_name -> kith.v1.Permissions
+	88,  // 1: kith.v1.CreateGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	87,  // 2: kith.v1.GetGroupResponse.permissions:type_name -> kith.v1.Permissions
+	88,  // 3: kith.v1.GetGroupResponse.join_rule:type_name -> kith.v1.JoinRule
+	89,  // 4: kith.v1.GetGroupResponse.role:type_name -> kith.v1.Role
+	90,  // 5: kith.v1.GetGroupResponse.type:type_name -> kith.v1.Conversation.Type
+	91,  // 6: kith.v1.GetGroupResponse.rights:type_name -> kith.v1.Right.Kind
+	92,  // 7: kith.v1.GetGroupResponse.roles:type_name -> kith.v1.CustomRole
+	12,  // 8: kith.v1.GetGroupResponse.me:type_name -> kith.v1.GroupMember
+	93,  // 9: kith.v1.GroupActivityResponse.items:type_name -> kith.v1.GroupActivity
+	12,  // 10: kith.v1.GroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	89,  // 11: kith.v1.GroupMember.role:type_name -> kith.v1.Role
+	94,  // 12: kith.v1.GroupMember.restriction:type_name -> kith.v1.Restriction
+	95,  // 13: kith.v1.GroupMember.how:type_name -> kith.v1.Admission.How
+	96,  // 14: kith.v1.GroupMember.attributes:type_name -> kith.v1.MemberAttribute
+	12,  // 15: kith.v1.GetGroupMembersResponse.members:type_name -> kith.v1.GroupMember
+	83,  // 16: kith.v1.InvitationsResponse.invitations:type_name -> kith.v1.Invitation
+	43,  // 17: kith.v1.BansResponse.users:type_name -> kith.v1.BannedUser
+	89,  // 18: kith.v1.SetRoleRequest.role:type_name -> kith.v1.Role
+	87,  // 19: kith.v1.ChangeGroupRequest.permissions:type_name -> kith.v1.Permissions
+	88,  // 20: kith.v1.ChangeGroupRequest.join_rule:type_name -> kith.v1.JoinRule
+	89,  // 21: kith.v1.RoleChanged.role:type_name -> kith.v1.Role
+	87,  // 22: kith.v1.GroupChanged.permissions:type_name -> kith.v1.Permissions
+	88,  // 23: kith.v1.GroupChanged.join_rule:type_name -> kith.v1.JoinRule
+	83,  // 24: kith.v1.InvitationReceived.invitation:type_name -> kith.v1.Invitation
+	0,   // 25: kith.v1.Groups.Create:input_type -> kith.v1.CreateGroupRequest
+	2,   // 26: kith.v1.Groups.Get:input_type -> kith.v1.GetGroupRequest
+	10,  // 27: kith.v1.Groups.Members:input_type -> kith.v1.GroupMembersRequest
+	4,   // 28: kith.v1.Groups.Activity:input_type -> kith.v1.GroupActivityRequest
+	15,  // 29: kith.v1.Groups.Invite:input_type -> kith.v1.InviteRequest
+	17,  // 30: kith.v1.Groups.InviteAll:input_type -> kith.v1.InviteAllRequest
+	35,  // 31: kith.v1.Groups.Join:input_type -> kith.v1.JoinRequest
+	19,  // 32: kith.v1.Groups.AddedBy:input_type -> kith.v1.AddedByRequest
+	21,  // 33: kith.v1.Groups.VoidInvitations:input_type -> kith.v1.VoidInvitationsRequest
+	23,  // 34: kith.v1.Groups.Invitations:input_type -> kith.v1.InvitationsRequest
+	25,  // 35: kith.v1.Groups.Decline:input_type -> kith.v1.DeclineInvitationRequest
+	37,  // 36: kith.v1.Groups.Leave:input_type -> kith.v1.LeaveRequest
+	39,  // 37: kith.v1.Groups.Remove:input_type -> kith.v1.RemoveRequest
+	41,  // 38: kith.v1.Groups.Bans:input_type -> kith.v1.BansRequest
+	44,  // 39: kith.v1.Groups.Unban:input_type -> kith.v1.UnbanRequest
+	46,  // 40: kith.v1.Groups.SetRole:input_type -> kith.v1.SetRoleRequest
+	48,  // 41: kith.v1.Groups.Change:input_type -> kith.v1.ChangeGroupRequest
+	6,   // 42: kith.v1.Groups.SetUsername:input_type -> kith.v1.SetGroupUsernameRequest
+	8,   // 43: kith.v1.Groups.UsernameLost:input_type -> kith.v1.GroupUsernameLostRequest
+	50,  // 44: kith.v1.Groups.Dissolve:input_type -> kith.v1.DissolveRequest
+	13,  // 45: kith.v1.Groups.GetMembers:input_type -> kith.v1.GetGroupMembersRequest
+	97,  // 46: kith.v1.Groups.CreateRole:input_type -> kith.v1.CreateCustomRoleRequest
+	98,  // 47: kith.v1.Groups.ChangeRole:input_type -> kith.v1.ChangeCustomRoleRequest
+	99,  // 48: kith.v1.Groups.DeleteRole:input_type -> kith.v1.DeleteCustomRoleRequest
+	100, // 49: kith.v1.Groups.AssignRoles:input_type -> kith.v1.AssignRolesRequest
+	101, // 50: kith.v1.Groups.SetTitle:input_type -> kith.v1.SetMemberTitleRequest
+	102, // 51: kith.v1.Groups.SetAttributes:input_type -> kith.v1.SetMemberAttributesRequest
+	103, // 52: kith.v1.Groups.Restrict:input_type -> kith.v1.RestrictMemberRequest
+	104, // 53: kith.v1.Groups.SanctionEnds:input_type -> kith.v1.SanctionEndsRequest
+	105, // 54: kith.v1.Groups.AskToJoin:input_type -> kith.v1.AskToJoinRequest
+	106, // 55: kith.v1.Groups.WithdrawRequest:input_type -> kith.v1.WithdrawJoinRequestRequest
+	107, // 56: kith.v1.Groups.Requests:input_type -> kith.v1.ListJoinRequestsRequest
+	108, // 57: kith.v1.Groups.Decide:input_type -> kith.v1.DecideJoinRequestRequest
+	109, // 58: kith.v1.Groups.OwnRequests:input_type -> kith.v1.OwnJoinRequestsRequest
+	110, // 59: kith.v1.Groups.NoteRequest:input_type -> kith.v1.NoteJoinRequestRequest
+	111, // 60: kith.v1.Groups.EndRequests:input_type -> kith.v1.EndJoinRequestsRequest
+	112, // 61: kith.v1.Groups.CreateLink:input_type -> kith.v1.CreateInviteLinkRequest
+	113, // 62: kith.v1.Groups.Links:input_type -> kith.v1.ListInviteLinksRequest
+	114, // 63: kith.v1.Groups.RevokeLink:input_type -> kith.v1.RevokeInviteLinkRequest
+	115, // 64: kith.v1.Groups.AdminLog:input_type -> kith.v1.AdminLogRequest
+	116, // 65: kith.v1.Groups.PurgeLog:input_type -> kith.v1.PurgeAdminLogRequest
+	54,  // 66: kith.v1.Groups.MembersToInvite:input_type -> kith.v1.MembersToInviteRequest
+	52,  // 67: kith.v1.Groups.MemberIds:input_type -> kith.v1.MemberIdsRequest
+	27,  // 68: kith.v1.Groups.MayAdd:input_type -> kith.v1.MayAddRequest
+	29,  // 69: kith.v1.Groups.Invited:input_type -> kith.v1.InvitedRequest
+	31,  // 70: kith.v1.Groups.Uninvited:input_type -> kith.v1.UninvitedRequest
+	33,  // 71: kith.v1.Groups.InvitationEnds:input_type -> kith.v1.InvitationEndsRequest
+	56,  // 72: kith.v1.Groups.ReviewJoined:input_type -> kith.v1.ReviewJoinedRequest
+	58,  // 73: kith.v1.Groups.ReviewAdded:input_type -> kith.v1.ReviewAddedRequest
+	60,  // 74: kith.v1.Groups.UndoAdding:input_type -> kith.v1.UndoAddingRequest
+	62,  // 75: kith.v1.Groups.RemoveMinor:input_type -> kith.v1.RemoveMinorRequest
+	64,  // 76: kith.v1.Groups.Evict:input_type -> kith.v1.EvictRequest
+	66,  // 77: kith.v1.Groups.Disband:input_type -> kith.v1.DisbandRequest
+	68,  // 78: kith.v1.Groups.DissolvePage:input_type -> kith.v1.DissolvePageRequest
+	1,   // 79: kith.v1.Groups.Create:output_type -> kith.v1.CreateGroupResponse
+	3,   // 80: kith.v1.Groups.Get:output_type -> kith.v1.GetGroupResponse
+	11,  // 81: kith.v1.Groups.Members:output_type -> kith.v1.GroupMembersResponse
+	5,   // 82: kith.v1.Groups.Activity:output_type -> kith.v1.GroupActivityResponse
+	16,  // 83: kith.v1.Groups.Invite:output_type -> kith.v1.InviteResponse
+	18,  // 84: kith.v1.Groups.InviteAll:output_type -> kith.v1.InviteAllResponse
+	36,  // 85: kith.v1.Groups.Join:output_type -> kith.v1.JoinResponse
+	20,  // 86: kith.v1.Groups.AddedBy:output_type -> kith.v1.AddedByResponse
+	22,  // 87: kith.v1.Groups.VoidInvitations:output_type -> kith.v1.VoidInvitationsResponse
+	24,  // 88: kith.v1.Groups.Invitations:output_type -> kith.v1.InvitationsResponse
+	26,  // 89: kith.v1.Groups.Decline:output_type -> kith.v1.DeclineInvitationResponse
+	38,  // 90: kith.v1.Groups.Leave:output_type -> kith.v1.LeaveResponse
+	40,  // 91: kith.v1.Groups.Remove:output_type -> kith.v1.RemoveResponse
+	42,  // 92: kith.v1.Groups.Bans:output_type -> kith.v1.BansResponse
+	45,  // 93: kith.v1.Groups.Unban:output_type -> kith.v1.UnbanResponse
+	47,  // 94: kith.v1.Groups.SetRole:output_type -> kith.v1.SetRoleResponse
+	49,  // 95: kith.v1.Groups.Change:output_type -> kith.v1.ChangeGroupResponse
+	7,   // 96: kith.v1.Groups.SetUsername:output_type -> kith.v1.SetGroupUsernameResponse
+	9,   // 97: kith.v1.Groups.UsernameLost:output_type -> kith.v1.GroupUsernameLostResponse
+	51,  // 98: kith.v1.Groups.Dissolve:output_type -> kith.v1.DissolveResponse
+	14,  // 99: kith.v1.Groups.GetMembers:output_type -> kith.v1.GetGroupMembersResponse
+	117, // 100: kith.v1.Groups.CreateRole:output_type -> kith.v1.CreateCustomRoleResponse
+	118, // 101: kith.v1.Groups.ChangeRole:output_type -> kith.v1.ChangeCustomRoleResponse
+	119, // 102: kith.v1.Groups.DeleteRole:output_type -> kith.v1.DeleteCustomRoleResponse
+	120, // 103: kith.v1.Groups.AssignRoles:output_type -> kith.v1.AssignRolesResponse
+	121, // 104: kith.v1.Groups.SetTitle:output_type -> kith.v1.SetMemberTitleResponse
+	122, // 105: kith.v1.Groups.SetAttributes:output_type -> kith.v1.SetMemberAttributesResponse
+	123, // 106: kith.v1.Groups.Restrict:output_type -> kith.v1.RestrictMemberResponse
+	124, // 107: kith.v1.Groups.SanctionEnds:output_type -> kith.v1.SanctionEndsResponse
+	125, // 108: kith.v1.Groups.AskToJoin:output_type -> kith.v1.AskToJoinResponse
+	126, // 109: kith.v1.Groups.WithdrawRequest:output_type -> kith.v1.WithdrawJoinRequestResponse
+	127, // 110: kith.v1.Groups.Requests:output_type -> kith.v1.ListJoinRequestsResponse
+	128, // 111: kith.v1.Groups.Decide:output_type -> kith.v1.DecideJoinRequestResponse
+	129, // 112: kith.v1.Groups.OwnRequests:output_type -> kith.v1.OwnJoinRequestsResponse
+	130, // 113: kith.v1.Groups.NoteRequest:output_type -> kith.v1.NoteJoinRequestResponse
+	131, // 114: kith.v1.Groups.EndRequests:output_type -> kith.v1.EndJoinRequestsResponse
+	132, // 115: kith.v1.Groups.CreateLink:output_type -> kith.v1.CreateInviteLinkResponse
+	133, // 116: kith.v1.Groups.Links:output_type -> kith.v1.ListInviteLinksResponse
+	134, // 117: kith.v1.Groups.RevokeLink:output_type -> kith.v1.RevokeInviteLinkResponse
+	135, // 118: kith.v1.Groups.AdminLog:output_type -> kith.v1.AdminLogResponse
+	136, // 119: kith.v1.Groups.PurgeLog:output_type -> kith.v1.PurgeAdminLogResponse
+	55,  // 120: kith.v1.Groups.MembersToInvite:output_type -> kith.v1.MembersToInviteResponse
+	53,  // 121: kith.v1.Groups.MemberIds:output_type -> kith.v1.MemberIdsResponse
+	28,  // 122: kith.v1.Groups.MayAdd:output_type -> kith.v1.MayAddResponse
+	30,  // 123: kith.v1.Groups.Invited:output_type -> kith.v1.InvitedResponse
+	32,  // 124: kith.v1.Groups.Uninvited:output_type -> kith.v1.UninvitedResponse
+	34,  // 125: kith.v1.Groups.InvitationEnds:output_type -> kith.v1.InvitationEndsResponse
+	57,  // 126: kith.v1.Groups.ReviewJoined:output_type -> kith.v1.ReviewJoinedResponse
+	59,  // 127: kith.v1.Groups.ReviewAdded:output_type -> kith.v1.ReviewAddedResponse
+	61,  // 128: kith.v1.Groups.UndoAdding:output_type -> kith.v1.UndoAddingResponse
+	63,  // 129: kith.v1.Groups.RemoveMinor:output_type -> kith.v1.RemoveMinorResponse
+	65,  // 130: kith.v1.Groups.Evict:output_type -> kith.v1.EvictResponse
+	67,  // 131: kith.v1.Groups.Disband:output_type -> kith.v1.DisbandResponse
+	69,  // 132: kith.v1.Groups.DissolvePage:output_type -> kith.v1.DissolvePageResponse
+	79,  // [79:133] is the sub-list for method output_type
+	25,  // [25:79] is the sub-list for method input_type
+	25,  // [25:25] is the sub-list for extension type_name
+	25,  // [25:25] is the sub-list for extension extendee
+	0,   // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_groups_groups_proto_init() }
@@ -4934,17 +5383,18 @@ func file_actors_feature_groups_groups_proto_init() {
 	if File_actors_feature_groups_groups_proto != nil {
 		return
 	}
+	file_actors_conversation_activity_proto_init()
 	file_actors_conversation_conversation_proto_init()
 	file_actors_feature_groups_moderation_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_groups_groups_proto_msgTypes[42].OneofWrappers = []any{}
+	file_actors_feature_groups_groups_proto_msgTypes[48].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_groups_groups_proto_rawDesc), len(file_actors_feature_groups_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

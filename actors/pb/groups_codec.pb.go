@@ -39,6 +39,66 @@ func (m *GetGroupResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *GetGroupResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *GetGroupResponse) CloneVT() *GetGroupResponse { return ProtoClone(m).(*GetGroupResponse) }
 
+func (m *GroupActivityRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GroupActivityRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GroupActivityRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GroupActivityRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GroupActivityRequest) CloneVT() *GroupActivityRequest {
+	return ProtoClone(m).(*GroupActivityRequest)
+}
+
+func (m *GroupActivityResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GroupActivityResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GroupActivityResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GroupActivityResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GroupActivityResponse) CloneVT() *GroupActivityResponse {
+	return ProtoClone(m).(*GroupActivityResponse)
+}
+
+func (m *SetGroupUsernameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetGroupUsernameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetGroupUsernameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetGroupUsernameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetGroupUsernameRequest) CloneVT() *SetGroupUsernameRequest {
+	return ProtoClone(m).(*SetGroupUsernameRequest)
+}
+
+func (m *SetGroupUsernameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetGroupUsernameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetGroupUsernameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetGroupUsernameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetGroupUsernameResponse) CloneVT() *SetGroupUsernameResponse {
+	return ProtoClone(m).(*SetGroupUsernameResponse)
+}
+
+func (m *GroupUsernameLostRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GroupUsernameLostRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GroupUsernameLostRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GroupUsernameLostRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GroupUsernameLostRequest) CloneVT() *GroupUsernameLostRequest {
+	return ProtoClone(m).(*GroupUsernameLostRequest)
+}
+
+func (m *GroupUsernameLostResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GroupUsernameLostResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GroupUsernameLostResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GroupUsernameLostResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GroupUsernameLostResponse) CloneVT() *GroupUsernameLostResponse {
+	return ProtoClone(m).(*GroupUsernameLostResponse)
+}
+
 func (m *GroupMembersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *GroupMembersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *GroupMembersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -574,6 +634,14 @@ func (m *GroupChanged) MarshalVT() ([]byte, error)                   { return Pr
 func (m *GroupChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *GroupChanged) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *GroupChanged) CloneVT() *GroupChanged                       { return ProtoClone(m).(*GroupChanged) }
+
+func (m *GroupPhotoChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *GroupPhotoChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GroupPhotoChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GroupPhotoChanged) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *GroupPhotoChanged) CloneVT() *GroupPhotoChanged { return ProtoClone(m).(*GroupPhotoChanged) }
 
 func (m *GroupDissolved) SizeVT() int                { return ProtoSize(m) }
 func (m *GroupDissolved) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

@@ -1310,8 +1310,10 @@ type SignInDeviceRequest struct {
 	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`
 	Region        *Region                `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	DataCentre    bool                   `protobuf:"varint,10,opt,name=data_centre,json=dataCentre,proto3" json:"data_centre,omitempty"`
-	Reclaim       bool                   `protobuf:"varint,11,opt,name=reclaim,proto3" json:"reclaim,omitempty"`  // Requests account recovery, for which `first` may be a former credential.
-	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"` // As in ClaimLoginNameRequest. Set only with `reclaim`.
+	Reclaim       bool                   `protobuf:"varint,11,opt,name=reclaim,proto3" json:"reclaim,omitempty"`                           // Requests account recovery, for which `first` may be a former credential.
+	Replaces      string                 `protobuf:"bytes,12,opt,name=replaces,proto3" json:"replaces,omitempty"`                          // As in ClaimLoginNameRequest. Set only with `reclaim`.
+	NetworkType   string                 `protobuf:"bytes,13,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string                 `protobuf:"bytes,14,opt,name=carrier,proto3" json:"carrier,omitempty"`                            // The mobile carrier, as reported by the app.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1426,6 +1428,20 @@ func (x *SignInDeviceRequest) GetReclaim() bool {
 func (x *SignInDeviceRequest) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
+	}
+	return ""
+}
+
+func (x *SignInDeviceRequest) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *SignInDeviceRequest) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
 	}
 	return ""
 }
@@ -3360,7 +3376,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\busername\x18\t \x01(\tR\busername\"A\n" +
 	"\x14CreateAccountRequest\x12)\n" +
 	"\x05first\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\x05first\"\x17\n" +
-	"\x15CreateAccountResponse\"\xf1\x02\n" +
+	"\x15CreateAccountResponse\"\xae\x03\n" +
 	"\x13SignInDeviceRequest\x12,\n" +
 	"\x05first\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x05first\x12.\n" +
 	"\x06second\x18\x02 \x01(\v2\x16.kith.v1.VerifiedProofR\x06second\x12\x16\n" +
@@ -3375,7 +3391,9 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"dataCentre\x12\x18\n" +
 	"\areclaim\x18\v \x01(\bR\areclaim\x12\x1a\n" +
-	"\breplaces\x18\f \x01(\tR\breplaces\"_\n" +
+	"\breplaces\x18\f \x01(\tR\breplaces\x12!\n" +
+	"\fnetwork_type\x18\r \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\x0e \x01(\tR\acarrier\"_\n" +
 	"\x06Region\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x03R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x03R\tlongitude\x12\x1b\n" +

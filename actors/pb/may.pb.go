@@ -485,7 +485,7 @@ type SavedContact struct {
 	LastName      string                 `protobuf:"bytes,3,opt,name=last_name,json=lastName,proto3" json:"last_name,omitempty"`
 	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`             // Unix milliseconds.
 	Imported      bool                   `protobuf:"varint,5,opt,name=imported,proto3" json:"imported,omitempty"` // Whether the contact was matched by phone number and named from the address book.
-	Newcomer      bool                   `protobuf:"varint,6,opt,name=newcomer,proto3" json:"newcomer,omitempty"` // Whether the contact was matched only after the import. Clients show "joined" for a few days.
+	Newcomer      bool                   `protobuf:"varint,6,opt,name=newcomer,proto3" json:"newcomer,omitempty"` // Whether the contact is a new user who was matched after the import. Clients show "joined" for a few days.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -175,7 +175,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54, 0}
 }
 
 type SendRequest struct {
@@ -188,6 +188,7 @@ type SendRequest struct {
 	// The auto-delete timer that the client showed to the sender. If the timer has since been extended or
 	// turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
 	AutoDeleteSeconds uint32 `protobuf:"varint,6,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
+	Silent            bool   `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -262,6 +263,13 @@ func (x *SendRequest) GetAutoDeleteSeconds() uint32 {
 		return x.AutoDeleteSeconds
 	}
 	return 0
+}
+
+func (x *SendRequest) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
 }
 
 // Readers is the audience of a post. Except for PUBLIC, a reader must also be a member of the tribe or
@@ -1737,6 +1745,202 @@ func (*DeleteResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{28}
 }
 
+type ClearHistoryRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The last seq to delete. Set it to `head` in DialogState to keep messages that the device has not received
+	// yet. Zero deletes all messages.
+	Through uint64 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
+	// Also remove the chat from the caller's list until its next message, unpin it and delete its draft. See
+	// `deleted` in DialogState. To remove a group permanently, leave it.
+	DeleteChat    bool `protobuf:"varint,4,opt,name=delete_chat,json=deleteChat,proto3" json:"delete_chat,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearHistoryRequest) Reset() {
+	*x = ClearHistoryRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearHistoryRequest) ProtoMessage() {}
+
+func (x *ClearHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearHistoryRequest.ProtoReflect.Descriptor instead.
+func (*ClearHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *ClearHistoryRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ClearHistoryRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ClearHistoryRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *ClearHistoryRequest) GetDeleteChat() bool {
+	if x != nil {
+		return x.DeleteChat
+	}
+	return false
+}
+
+type ClearHistoryResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearHistoryResponse) Reset() {
+	*x = ClearHistoryResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearHistoryResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearHistoryResponse) ProtoMessage() {}
+
+func (x *ClearHistoryResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearHistoryResponse.ProtoReflect.Descriptor instead.
+func (*ClearHistoryResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+}
+
+type EraseClearedPageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseClearedPageRequest) Reset() {
+	*x = EraseClearedPageRequest{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseClearedPageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseClearedPageRequest) ProtoMessage() {}
+
+func (x *EraseClearedPageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseClearedPageRequest.ProtoReflect.Descriptor instead.
+func (*EraseClearedPageRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *EraseClearedPageRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *EraseClearedPageRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type EraseClearedPageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseClearedPageResponse) Reset() {
+	*x = EraseClearedPageResponse{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseClearedPageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseClearedPageResponse) ProtoMessage() {}
+
+func (x *EraseClearedPageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseClearedPageResponse.ProtoReflect.Descriptor instead.
+func (*EraseClearedPageResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+}
+
 // HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages.
 type HistoryRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1750,14 +1954,15 @@ type HistoryRequest struct {
 	Where isHistoryRequest_Where `protobuf_oneof:"where"`
 	// The maximum number of messages, counting any that are hidden from the caller. Defaults to 50, and is
 	// capped at `history_page`.
-	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Limit          uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	MembershipOnly bool   `protobuf:"varint,10,opt,name=membership_only,json=membershipOnly,proto3" json:"membership_only,omitempty"` // Omits the messages that the caller can read only because the chat is public.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1974,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[29]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1987,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HistoryRequest) GetConversationId() uint64 {
@@ -1842,6 +2047,13 @@ func (x *HistoryRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *HistoryRequest) GetMembershipOnly() bool {
+	if x != nil {
+		return x.MembershipOnly
+	}
+	return false
+}
+
 type isHistoryRequest_Where interface {
 	isHistoryRequest_Where()
 }
@@ -1894,7 +2106,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2118,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[30]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2131,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HistoryResponse) GetEvents() []*Event {
@@ -1977,7 +2189,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2201,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[31]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2214,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Content) GetType() isContent_Type {
@@ -2227,16 +2439,19 @@ func (*Content_Post) isContent_Type() {}
 func (*Content_SharedPost) isContent_Type() {}
 
 type Text struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Entities      []*TextEntity          `protobuf:"bytes,2,rep,name=entities,proto3" json:"entities,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Text     string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Entities []*TextEntity          `protobuf:"bytes,2,rep,name=entities,proto3" json:"entities,omitempty"`
+	// A preview of one link, from Previews.Fetch. Its URL must appear in the text, with or without the
+	// scheme, or in a "link" entity. A Post uses its `link` field instead.
+	Preview       *Link `protobuf:"bytes,3,opt,name=preview,proto3" json:"preview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2463,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[32]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2476,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Text) GetText() string {
@@ -2278,21 +2493,31 @@ func (x *Text) GetEntities() []*TextEntity {
 	return nil
 }
 
+func (x *Text) GetPreview() *Link {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
+}
+
 // A TextEntity applies formatting or meaning to a range of text. Offsets and lengths are in UTF-16 code
-// units, as in JavaScript, Java and NSString.
+// units, as in JavaScript, Java and NSString. Entities can be nested, but must not overlap partially.
 type TextEntity struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // For example "mention", "bold" or "link". Unknown types are delivered unchanged.
-	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	Length        uint32                 `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"`
-	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // A user ID, URL or language, depending on the type.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
+	// "mention" or "hashtag". Unknown types are delivered unchanged.
+	Type   string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Offset uint32 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // The start of the range.
+	Length uint32 `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"` // The length of the range, which must be non-empty and within the text.
+	// For "mention", a user ID. For "link", an https, http, mailto or tel URL. For "pre", an optional language.
+	Value         string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2529,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[33]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2542,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2361,7 +2586,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2598,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[34]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2611,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Media) GetRef() string {
@@ -2424,7 +2649,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2661,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[35]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2674,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -2505,7 +2730,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2742,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2755,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2568,7 +2793,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2580,7 +2805,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2593,7 +2818,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2649,7 +2874,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2886,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2899,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -2705,7 +2930,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2942,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2955,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Post) GetText() *Text {
@@ -2766,7 +2991,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2778,7 +3003,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +3016,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -2819,7 +3044,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +3056,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +3069,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *File) GetMedia() *Media {
@@ -2868,18 +3093,20 @@ func (x *File) GetCaption() string {
 	return ""
 }
 
+// A Sticker is an image that clients fit into a small square, without a background. For a sticker from a
+// pack (see Stickers), send only `media.ref`; the server sets the other fields.
 type Sticker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"`
-	Emoji         string                 `protobuf:"bytes,2,opt,name=emoji,proto3" json:"emoji,omitempty"`
-	Pack          string                 `protobuf:"bytes,3,opt,name=pack,proto3" json:"pack,omitempty"`
+	Media         *Media                 `protobuf:"bytes,1,opt,name=media,proto3" json:"media,omitempty"` // A sticker from any pack, or any image that the sender has uploaded.
+	Emoji         string                 `protobuf:"bytes,2,opt,name=emoji,proto3" json:"emoji,omitempty"` // Represents the sticker where the image is not shown, such as in the chat list.
+	Pack          string                 `protobuf:"bytes,3,opt,name=pack,proto3" json:"pack,omitempty"`   // The ID of its pack, for Stickers.GetPack. Empty for an upload that is in no pack.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3118,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3131,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -2928,19 +3155,23 @@ func (x *Sticker) GetPack() string {
 	return ""
 }
 
+// A Link is a card for a web page. The sender supplies its content, so always show the URL's host too.
 type Link struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
-	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
-	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
-	Media         *Media                 `protobuf:"bytes,4,opt,name=media,proto3" json:"media,omitempty"`
+	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`                 // The page's address.
+	Title         string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`             // Up to 200 characters in a text's preview.
+	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"` // Up to 300 characters in a text's preview.
+	Media         *Media                 `protobuf:"bytes,4,opt,name=media,proto3" json:"media,omitempty"`             // An optional image. Sending it requires the SEND_IMAGES right.
+	Width         uint32                 `protobuf:"varint,5,opt,name=width,proto3" json:"width,omitempty"`            // The image's width in pixels.
+	Height        uint32                 `protobuf:"varint,6,opt,name=height,proto3" json:"height,omitempty"`          // The image's height in pixels.
+	Blur          []byte                 `protobuf:"bytes,7,opt,name=blur,proto3" json:"blur,omitempty"`               // A ThumbHash placeholder to show while the image loads.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3183,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3196,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Link) GetUrl() string {
@@ -2996,6 +3227,27 @@ func (x *Link) GetMedia() *Media {
 	return nil
 }
 
+func (x *Link) GetWidth() uint32 {
+	if x != nil {
+		return x.Width
+	}
+	return 0
+}
+
+func (x *Link) GetHeight() uint32 {
+	if x != nil {
+		return x.Height
+	}
+	return 0
+}
+
+func (x *Link) GetBlur() []byte {
+	if x != nil {
+		return x.Blur
+	}
+	return nil
+}
+
 type Location struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
@@ -3008,7 +3260,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3272,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3285,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3076,7 +3328,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3340,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3353,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3111,18 +3363,19 @@ func (x *LiveLocation) GetSeconds() uint32 {
 	return 0
 }
 
+// A Contact is a card for a person. The sender supplies its content, and the server does not verify it.
 type Contact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Phone         string                 `protobuf:"bytes,2,opt,name=phone,proto3" json:"phone,omitempty"`
-	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                   // Required.
+	Phone         string                 `protobuf:"bytes,2,opt,name=phone,proto3" json:"phone,omitempty"`                 // An optional phone number.
+	UserId        string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // Set if the person has an account on this server.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3134,7 +3387,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3147,7 +3400,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Contact) GetName() string {
@@ -3182,7 +3435,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3447,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3460,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Custom) GetType() string {
@@ -3239,7 +3492,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3504,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3517,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -3311,13 +3564,14 @@ type MessageSent struct {
 	// MessagesExpired event, so clients should also delete the message on a local timer.
 	AutoDeleteSeconds uint32     `protobuf:"varint,12,opt,name=auto_delete_seconds,json=autoDeleteSeconds,proto3" json:"auto_delete_seconds,omitempty"`
 	Generated         *Generated `protobuf:"bytes,13,opt,name=generated,proto3" json:"generated,omitempty"` // Set if a language model wrote the message, including on forwarded copies.
+	Silent            bool       `protobuf:"varint,14,opt,name=silent,proto3" json:"silent,omitempty"`      // Whether notifications for this message must not play a sound.
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3583,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3596,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -3436,6 +3690,13 @@ func (x *MessageSent) GetGenerated() *Generated {
 	return nil
 }
 
+func (x *MessageSent) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 // Generated marks a message that a language model wrote. Clients must label such messages.
 type Generated struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3452,7 +3713,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3464,7 +3725,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3738,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Generated) GetProvider() string {
@@ -3540,7 +3801,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3813,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3826,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -3585,7 +3846,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3597,7 +3858,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3610,7 +3871,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -3638,7 +3899,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3650,7 +3911,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3663,7 +3924,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -3692,7 +3953,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +3965,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3978,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -3734,7 +3995,7 @@ func (x *ForwardingEnded) GetThrough() uint64 {
 	return 0
 }
 
-// MessageEdited is sent to a conversation's members when a message is edited.
+// MessageEdited is sent to a conversation's members when a message is edited, or its link preview changes.
 type MessageEdited struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Seq   uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the message.
@@ -3747,7 +4008,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3759,7 +4020,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +4033,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -3800,7 +4061,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3812,7 +4073,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3825,7 +4086,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -3847,7 +4108,7 @@ type MessagesExpired struct {
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4120,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4133,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -3902,7 +4163,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3914,7 +4175,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3927,7 +4188,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -3975,7 +4236,7 @@ var File_actors_feature_messages_messages_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
-	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\x89\x02\n" +
+	"&actors/feature/messages/messages.proto\x12\akith.v1\x1a\x16actors/pb/kernel.proto\x1a\x17actors/pb/options.proto\"\xa1\x02\n" +
 	"\vSendRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
@@ -3983,7 +4244,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x02R\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12*\n" +
 	"\areaders\x18\x05 \x01(\v2\x10.kith.v1.ReadersR\areaders\x12.\n" +
-	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\"\xbb\x01\n" +
+	"\x13auto_delete_seconds\x18\x06 \x01(\rR\x11autoDeleteSeconds\x12\x16\n" +
+	"\x06silent\x18\a \x01(\bR\x06silent\"\xbb\x01\n" +
 	"\aReaders\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.kith.v1.Readers.KindR\x04kind\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\"j\n" +
@@ -4082,14 +4344,28 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04seqs\x18\x03 \x03(\x04R\x04seqs\"\x10\n" +
-	"\x0eDeleteResponse\"\xb6\x01\n" +
+	"\x0eDeleteResponse\"\x98\x01\n" +
+	"\x13ClearHistoryRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x1f\n" +
+	"\vdelete_chat\x18\x04 \x01(\bR\n" +
+	"deleteChat\"\x16\n" +
+	"\x14ClearHistoryResponse\"I\n" +
+	"\x17EraseClearedPageRequest\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1a\n" +
+	"\x18EraseClearedPageResponse\"\xdf\x01\n" +
 	"\x0eHistoryRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x18\n" +
 	"\x06before\x18\x02 \x01(\x04H\x00R\x06before\x12\x16\n" +
 	"\x05after\x18\x03 \x01(\x04H\x00R\x05after\x12\x18\n" +
 	"\x06around\x18\x04 \x01(\x04H\x00R\x06around\x12\x10\n" +
 	"\x02at\x18\x06 \x01(\x03H\x00R\x02at\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\rR\x05limitB\a\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\x12'\n" +
+	"\x0fmembership_only\x18\n" +
+	" \x01(\bR\x0emembershipOnlyB\a\n" +
 	"\x05where\"\x90\x01\n" +
 	"\x0fHistoryResponse\x12&\n" +
 	"\x06events\x18\x01 \x03(\v2\x0e.kith.v1.EventR\x06events\x12\x1f\n" +
@@ -4115,10 +4391,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04post\x18\x0e \x01(\v2\r.kith.v1.PostH\x00R\x04post\x126\n" +
 	"\vshared_post\x18\x0f \x01(\v2\x13.kith.v1.SharedPostH\x00R\n" +
 	"sharedPostB\x06\n" +
-	"\x04typeJ\x04\b\v\x10\f\"K\n" +
+	"\x04typeJ\x04\b\v\x10\f\"t\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
-	"\bentities\x18\x02 \x03(\v2\x13.kith.v1.TextEntityR\bentities\"f\n" +
+	"\bentities\x18\x02 \x03(\v2\x13.kith.v1.TextEntityR\bentities\x12'\n" +
+	"\apreview\x18\x03 \x01(\v2\r.kith.v1.LinkR\apreview\"f\n" +
 	"\n" +
 	"TextEntity\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
@@ -4171,12 +4448,15 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\aSticker\x12$\n" +
 	"\x05media\x18\x01 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
 	"\x05emoji\x18\x02 \x01(\tR\x05emoji\x12\x12\n" +
-	"\x04pack\x18\x03 \x01(\tR\x04pack\"v\n" +
+	"\x04pack\x18\x03 \x01(\tR\x04pack\"\xb8\x01\n" +
 	"\x04Link\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12$\n" +
-	"\x05media\x18\x04 \x01(\v2\x0e.kith.v1.MediaR\x05media\"w\n" +
+	"\x05media\x18\x04 \x01(\v2\x0e.kith.v1.MediaR\x05media\x12\x14\n" +
+	"\x05width\x18\x05 \x01(\rR\x05width\x12\x16\n" +
+	"\x06height\x18\x06 \x01(\rR\x06height\x12\x12\n" +
+	"\x04blur\x18\a \x01(\fR\x04blur\"w\n" +
 	"\bLocation\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x12\n" +
@@ -4195,7 +4475,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\tForwarded\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x1c\n" +
-	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xa8\x04\n" +
+	"\tephemeral\x18\x03 \x01(\bR\tephemeral\"\xc0\x04\n" +
 	"\vMessageSent\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12\x1b\n" +
 	"\tedited_at\x18\x02 \x01(\x03R\beditedAt\x12\x18\n" +
@@ -4211,7 +4491,8 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	" \x01(\tB\f\xa2\xb5\x18\breply_toR\trepliedBy\x12\x16\n" +
 	"\x06system\x18\v \x01(\bR\x06system\x12.\n" +
 	"\x13auto_delete_seconds\x18\f \x01(\rR\x11autoDeleteSeconds\x120\n" +
-	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\xc3\x03\n" +
+	"\tgenerated\x18\r \x01(\v2\x12.kith.v1.GeneratedR\tgenerated\x12\x16\n" +
+	"\x06silent\x18\x0e \x01(\bR\x06silent:\f\x92\xb5\x18\b\b\x10\x10\x01\x18\x01 \x01\"\xc3\x03\n" +
 	"\tGenerated\x12\x1a\n" +
 	"\bprovider\x18\x01 \x01(\tR\bprovider\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12\x0e\n" +
@@ -4261,13 +4542,14 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"M\n" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\xb6\n" +
-	"\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x87\f\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
 	"\x06Revoke\x12\x16.kith.v1.RevokeRequest\x1a\x17.kith.v1.RevokeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12V\n" +
-	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12a\n" +
+	"\x06Delete\x12\x16.kith.v1.DeleteRequest\x1a\x17.kith.v1.DeleteResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12h\n" +
+	"\fClearHistory\x12\x1c.kith.v1.ClearHistoryRequest\x1a\x1d.kith.v1.ClearHistoryResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12e\n" +
+	"\x10EraseClearedPage\x12 .kith.v1.EraseClearedPageRequest\x1a!.kith.v1.EraseClearedPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12a\n" +
 	"\aForward\x12\x17.kith.v1.ForwardRequest\x1a\x18.kith.v1.ForwardResponse\"#\x8a\xb5\x18\x1f\b\x02\x12\x12to_conversation_id@\x01\x80\x01\x80\x02\xa0\x01\x01\x12q\n" +
 	"\x0eReadForForward\x12\x1e.kith.v1.ReadForForwardRequest\x1a\x1f.kith.v1.ReadForForwardResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12h\n" +
 	"\vIsProtected\x12\x1b.kith.v1.IsProtectedRequest\x1a\x1c.kith.v1.IsProtectedResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +
@@ -4292,7 +4574,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
@@ -4325,118 +4607,127 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*MessageLimitsResponse)(nil),    // 28: kith.v1.MessageLimitsResponse
 	(*DeleteRequest)(nil),            // 29: kith.v1.DeleteRequest
 	(*DeleteResponse)(nil),           // 30: kith.v1.DeleteResponse
-	(*HistoryRequest)(nil),           // 31: kith.v1.HistoryRequest
-	(*HistoryResponse)(nil),          // 32: kith.v1.HistoryResponse
-	(*Content)(nil),                  // 33: kith.v1.Content
-	(*Text)(nil),                     // 34: kith.v1.Text
-	(*TextEntity)(nil),               // 35: kith.v1.TextEntity
-	(*Media)(nil),                    // 36: kith.v1.Media
-	(*Image)(nil),                    // 37: kith.v1.Image
-	(*Voice)(nil),                    // 38: kith.v1.Voice
-	(*Video)(nil),                    // 39: kith.v1.Video
-	(*Album)(nil),                    // 40: kith.v1.Album
-	(*Post)(nil),                     // 41: kith.v1.Post
-	(*SharedPost)(nil),               // 42: kith.v1.SharedPost
-	(*File)(nil),                     // 43: kith.v1.File
-	(*Sticker)(nil),                  // 44: kith.v1.Sticker
-	(*Link)(nil),                     // 45: kith.v1.Link
-	(*Location)(nil),                 // 46: kith.v1.Location
-	(*LiveLocation)(nil),             // 47: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 48: kith.v1.Contact
-	(*Custom)(nil),                   // 49: kith.v1.Custom
-	(*Forwarded)(nil),                // 50: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 51: kith.v1.MessageSent
-	(*Generated)(nil),                // 52: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 53: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 54: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 55: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 56: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 57: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 58: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 59: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 60: kith.v1.Album.Item
-	(*Event)(nil),                    // 61: kith.v1.Event
+	(*ClearHistoryRequest)(nil),      // 31: kith.v1.ClearHistoryRequest
+	(*ClearHistoryResponse)(nil),     // 32: kith.v1.ClearHistoryResponse
+	(*EraseClearedPageRequest)(nil),  // 33: kith.v1.EraseClearedPageRequest
+	(*EraseClearedPageResponse)(nil), // 34: kith.v1.EraseClearedPageResponse
+	(*HistoryRequest)(nil),           // 35: kith.v1.HistoryRequest
+	(*HistoryResponse)(nil),          // 36: kith.v1.HistoryResponse
+	(*Content)(nil),                  // 37: kith.v1.Content
+	(*Text)(nil),                     // 38: kith.v1.Text
+	(*TextEntity)(nil),               // 39: kith.v1.TextEntity
+	(*Media)(nil),                    // 40: kith.v1.Media
+	(*Image)(nil),                    // 41: kith.v1.Image
+	(*Voice)(nil),                    // 42: kith.v1.Voice
+	(*Video)(nil),                    // 43: kith.v1.Video
+	(*Album)(nil),                    // 44: kith.v1.Album
+	(*Post)(nil),                     // 45: kith.v1.Post
+	(*SharedPost)(nil),               // 46: kith.v1.SharedPost
+	(*File)(nil),                     // 47: kith.v1.File
+	(*Sticker)(nil),                  // 48: kith.v1.Sticker
+	(*Link)(nil),                     // 49: kith.v1.Link
+	(*Location)(nil),                 // 50: kith.v1.Location
+	(*LiveLocation)(nil),             // 51: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 52: kith.v1.Contact
+	(*Custom)(nil),                   // 53: kith.v1.Custom
+	(*Forwarded)(nil),                // 54: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 55: kith.v1.MessageSent
+	(*Generated)(nil),                // 56: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 57: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 58: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 59: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 60: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 61: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 62: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 63: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 64: kith.v1.Album.Item
+	(*Event)(nil),                    // 65: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
-	33, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
+	37, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
 	5,  // 1: kith.v1.SendRequest.reply:type_name -> kith.v1.Reply
 	3,  // 2: kith.v1.SendRequest.readers:type_name -> kith.v1.Readers
 	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
 	10, // 4: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
-	33, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	50, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	52, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	54, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
-	33, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	61, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	34, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
-	37, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
-	38, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	39, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
-	43, // 15: kith.v1.Content.file:type_name -> kith.v1.File
-	44, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	45, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
-	46, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
-	48, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	49, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	40, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
-	47, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	41, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
-	42, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	35, // 25: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	36, // 26: kith.v1.Image.media:type_name -> kith.v1.Media
-	36, // 27: kith.v1.Voice.media:type_name -> kith.v1.Media
-	36, // 28: kith.v1.Video.media:type_name -> kith.v1.Media
-	37, // 29: kith.v1.Video.poster:type_name -> kith.v1.Image
-	60, // 30: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	34, // 31: kith.v1.Post.text:type_name -> kith.v1.Text
-	60, // 32: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	45, // 33: kith.v1.Post.link:type_name -> kith.v1.Link
-	36, // 34: kith.v1.File.media:type_name -> kith.v1.Media
-	36, // 35: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	36, // 36: kith.v1.Link.media:type_name -> kith.v1.Media
-	33, // 37: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	51, // 38: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	50, // 39: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	52, // 40: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	1,  // 41: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	54, // 42: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	51, // 43: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	37, // 44: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	39, // 45: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 46: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	23, // 47: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	25, // 48: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	29, // 49: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	6,  // 50: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	8,  // 51: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	11, // 52: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	13, // 53: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	15, // 54: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	17, // 55: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	19, // 56: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	21, // 57: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	27, // 58: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	31, // 59: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	4,  // 60: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	24, // 61: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	26, // 62: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	30, // 63: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	7,  // 64: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	9,  // 65: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	12, // 66: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	14, // 67: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	16, // 68: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	18, // 69: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	20, // 70: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	22, // 71: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	28, // 72: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	32, // 73: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	60, // [60:74] is the sub-list for method output_type
-	46, // [46:60] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	37, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
+	54, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	56, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	58, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	37, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
+	65, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	38, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
+	41, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
+	42, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	43, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
+	47, // 15: kith.v1.Content.file:type_name -> kith.v1.File
+	48, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	49, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
+	50, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
+	52, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	53, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	44, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
+	51, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	45, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
+	46, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	39, // 25: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	49, // 26: kith.v1.Text.preview:type_name -> kith.v1.Link
+	40, // 27: kith.v1.Image.media:type_name -> kith.v1.Media
+	40, // 28: kith.v1.Voice.media:type_name -> kith.v1.Media
+	40, // 29: kith.v1.Video.media:type_name -> kith.v1.Media
+	41, // 30: kith.v1.Video.poster:type_name -> kith.v1.Image
+	64, // 31: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	38, // 32: kith.v1.Post.text:type_name -> kith.v1.Text
+	64, // 33: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	49, // 34: kith.v1.Post.link:type_name -> kith.v1.Link
+	40, // 35: kith.v1.File.media:type_name -> kith.v1.Media
+	40, // 36: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	40, // 37: kith.v1.Link.media:type_name -> kith.v1.Media
+	37, // 38: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	55, // 39: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	54, // 40: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	56, // 41: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	1,  // 42: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	58, // 43: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	55, // 44: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	41, // 45: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	43, // 46: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 47: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	23, // 48: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	25, // 49: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	29, // 50: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	31, // 51: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	33, // 52: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	6,  // 53: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	8,  // 54: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	11, // 55: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	13, // 56: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	15, // 57: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	17, // 58: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	19, // 59: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	21, // 60: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	27, // 61: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	35, // 62: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	4,  // 63: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	24, // 64: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	26, // 65: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	30, // 66: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	32, // 67: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	34, // 68: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	7,  // 69: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	9,  // 70: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	12, // 71: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	14, // 72: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	16, // 73: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	18, // 74: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	20, // 75: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	22, // 76: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	28, // 77: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	36, // 78: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	63, // [63:79] is the sub-list for method output_type
+	47, // [47:63] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -4446,13 +4737,13 @@ func file_actors_feature_messages_messages_proto_init() {
 	}
 	file_actors_pb_kernel_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_messages_messages_proto_msgTypes[29].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[33].OneofWrappers = []any{
 		(*HistoryRequest_Before)(nil),
 		(*HistoryRequest_After)(nil),
 		(*HistoryRequest_Around)(nil),
 		(*HistoryRequest_At)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[31].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[35].OneofWrappers = []any{
 		(*Content_Text)(nil),
 		(*Content_Image)(nil),
 		(*Content_Voice)(nil),
@@ -4468,7 +4759,7 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Post)(nil),
 		(*Content_SharedPost)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[58].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[62].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -4478,7 +4769,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   59,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2337,9 +2337,9 @@ func (*CustomRolesChanged) Descriptor() ([]byte, []int) {
 	return file_actors_feature_groups_moderation_proto_rawDescGZIP(), []int{43}
 }
 
-// OwnRightsChanged is sent to a member when their custom roles, title or restriction change. Call
-// Groups.Get for the new values. If a device misses this signal, its next sync reports the dialog as
-// changed.
+// OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
+// message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
+// signal, its next sync reports the dialog as changed.
 type OwnRightsChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields

@@ -475,7 +475,8 @@ type FindNearbyResponse struct {
 	// With interest matching on, the same users are sorted across all pages by the number of shared tags,
 	// then by distance.
 	People        []*NearbyPerson `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
-	Cursor        string          `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	Cursor        string          `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                 // The cursor for the next page. Empty on the last page.
+	RecheckToken  string          `protobuf:"bytes,3,opt,name=recheck_token,json=recheckToken,proto3" json:"recheck_token,omitempty"` // The token for calling Recheck with this page. Empty if the page is empty.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -520,6 +521,13 @@ func (x *FindNearbyResponse) GetPeople() []*NearbyPerson {
 func (x *FindNearbyResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
+	}
+	return ""
+}
+
+func (x *FindNearbyResponse) GetRecheckToken() string {
+	if x != nil {
+		return x.RecheckToken
 	}
 	return ""
 }
@@ -584,6 +592,264 @@ func (x *NearbyPerson) GetShared() []string {
 	return nil
 }
 
+type RecheckNearbyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"`                // All users on one page of Find, in the same order.
+	RecheckToken  string                 `protobuf:"bytes,2,opt,name=recheck_token,json=recheckToken,proto3" json:"recheck_token,omitempty"` // The token of that page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecheckNearbyRequest) Reset() {
+	*x = RecheckNearbyRequest{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecheckNearbyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecheckNearbyRequest) ProtoMessage() {}
+
+func (x *RecheckNearbyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecheckNearbyRequest.ProtoReflect.Descriptor instead.
+func (*RecheckNearbyRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *RecheckNearbyRequest) GetUserIds() []string {
+	if x != nil {
+		return x.UserIds
+	}
+	return nil
+}
+
+func (x *RecheckNearbyRequest) GetRecheckToken() string {
+	if x != nil {
+		return x.RecheckToken
+	}
+	return ""
+}
+
+type RecheckNearbyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GoneUserIds   []string               `protobuf:"bytes,1,rep,name=gone_user_ids,json=goneUserIds,proto3" json:"gone_user_ids,omitempty"` // The users to remove from the list. No reason is given.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecheckNearbyResponse) Reset() {
+	*x = RecheckNearbyResponse{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecheckNearbyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecheckNearbyResponse) ProtoMessage() {}
+
+func (x *RecheckNearbyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecheckNearbyResponse.ProtoReflect.Descriptor instead.
+func (*RecheckNearbyResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RecheckNearbyResponse) GetGoneUserIds() []string {
+	if x != nil {
+		return x.GoneUserIds
+	}
+	return nil
+}
+
+// SetNearbyFiltersRequest has no request_id, because the stored hash used to detect retries could reveal
+// deleted filters.
+type SetNearbyFiltersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Filters       *NearbyFilters         `protobuf:"bytes,1,opt,name=filters,proto3" json:"filters,omitempty"` // Omit it to clear all filters.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetNearbyFiltersRequest) Reset() {
+	*x = SetNearbyFiltersRequest{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetNearbyFiltersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetNearbyFiltersRequest) ProtoMessage() {}
+
+func (x *SetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetNearbyFiltersRequest.ProtoReflect.Descriptor instead.
+func (*SetNearbyFiltersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetNearbyFiltersRequest) GetFilters() *NearbyFilters {
+	if x != nil {
+		return x.Filters
+	}
+	return nil
+}
+
+type SetNearbyFiltersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetNearbyFiltersResponse) Reset() {
+	*x = SetNearbyFiltersResponse{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetNearbyFiltersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetNearbyFiltersResponse) ProtoMessage() {}
+
+func (x *SetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetNearbyFiltersResponse.ProtoReflect.Descriptor instead.
+func (*SetNearbyFiltersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{14}
+}
+
+type GetNearbyFiltersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetNearbyFiltersRequest) Reset() {
+	*x = GetNearbyFiltersRequest{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetNearbyFiltersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetNearbyFiltersRequest) ProtoMessage() {}
+
+func (x *GetNearbyFiltersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetNearbyFiltersRequest.ProtoReflect.Descriptor instead.
+func (*GetNearbyFiltersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{15}
+}
+
+type GetNearbyFiltersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Filters       *NearbyFilters         `protobuf:"bytes,1,opt,name=filters,proto3" json:"filters,omitempty"` // Absent if no filter is set.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetNearbyFiltersResponse) Reset() {
+	*x = GetNearbyFiltersResponse{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetNearbyFiltersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetNearbyFiltersResponse) ProtoMessage() {}
+
+func (x *GetNearbyFiltersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetNearbyFiltersResponse.ProtoReflect.Descriptor instead.
+func (*GetNearbyFiltersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *GetNearbyFiltersResponse) GetFilters() *NearbyFilters {
+	if x != nil {
+		return x.Filters
+	}
+	return nil
+}
+
 type TickNearbyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -592,7 +858,7 @@ type TickNearbyRequest struct {
 
 func (x *TickNearbyRequest) Reset() {
 	*x = TickNearbyRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -604,7 +870,7 @@ func (x *TickNearbyRequest) String() string {
 func (*TickNearbyRequest) ProtoMessage() {}
 
 func (x *TickNearbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[11]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -617,7 +883,7 @@ func (x *TickNearbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickNearbyRequest.ProtoReflect.Descriptor instead.
 func (*TickNearbyRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{17}
 }
 
 type TickNearbyResponse struct {
@@ -628,7 +894,7 @@ type TickNearbyResponse struct {
 
 func (x *TickNearbyResponse) Reset() {
 	*x = TickNearbyResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +906,7 @@ func (x *TickNearbyResponse) String() string {
 func (*TickNearbyResponse) ProtoMessage() {}
 
 func (x *TickNearbyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[12]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +919,7 @@ func (x *TickNearbyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickNearbyResponse.ProtoReflect.Descriptor instead.
 func (*TickNearbyResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{18}
 }
 
 type GetNearbyAreaRequest struct {
@@ -666,7 +932,7 @@ type GetNearbyAreaRequest struct {
 
 func (x *GetNearbyAreaRequest) Reset() {
 	*x = GetNearbyAreaRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +944,7 @@ func (x *GetNearbyAreaRequest) String() string {
 func (*GetNearbyAreaRequest) ProtoMessage() {}
 
 func (x *GetNearbyAreaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[13]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +957,7 @@ func (x *GetNearbyAreaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyAreaRequest.ProtoReflect.Descriptor instead.
 func (*GetNearbyAreaRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetNearbyAreaRequest) GetUserId() string {
@@ -718,7 +984,7 @@ type GetNearbyAreaResponse struct {
 
 func (x *GetNearbyAreaResponse) Reset() {
 	*x = GetNearbyAreaResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +996,7 @@ func (x *GetNearbyAreaResponse) String() string {
 func (*GetNearbyAreaResponse) ProtoMessage() {}
 
 func (x *GetNearbyAreaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[14]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +1009,7 @@ func (x *GetNearbyAreaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNearbyAreaResponse.ProtoReflect.Descriptor instead.
 func (*GetNearbyAreaResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetNearbyAreaResponse) GetArea() uint64 {
@@ -771,7 +1037,7 @@ type UpdateDistrictRequest struct {
 
 func (x *UpdateDistrictRequest) Reset() {
 	*x = UpdateDistrictRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -783,7 +1049,7 @@ func (x *UpdateDistrictRequest) String() string {
 func (*UpdateDistrictRequest) ProtoMessage() {}
 
 func (x *UpdateDistrictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[15]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -796,7 +1062,7 @@ func (x *UpdateDistrictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictRequest.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateDistrictRequest) GetArea() uint64 {
@@ -828,7 +1094,7 @@ type UpdateDistrictResponse struct {
 
 func (x *UpdateDistrictResponse) Reset() {
 	*x = UpdateDistrictResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +1106,7 @@ func (x *UpdateDistrictResponse) String() string {
 func (*UpdateDistrictResponse) ProtoMessage() {}
 
 func (x *UpdateDistrictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[16]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +1119,7 @@ func (x *UpdateDistrictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateDistrictResponse.ProtoReflect.Descriptor instead.
 func (*UpdateDistrictResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{22}
 }
 
 type AroundRequest struct {
@@ -867,7 +1133,7 @@ type AroundRequest struct {
 
 func (x *AroundRequest) Reset() {
 	*x = AroundRequest{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +1145,7 @@ func (x *AroundRequest) String() string {
 func (*AroundRequest) ProtoMessage() {}
 
 func (x *AroundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[17]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +1158,7 @@ func (x *AroundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundRequest.ProtoReflect.Descriptor instead.
 func (*AroundRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AroundRequest) GetDistrict() uint64 {
@@ -925,7 +1191,7 @@ type AroundResponse struct {
 
 func (x *AroundResponse) Reset() {
 	*x = AroundResponse{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +1203,7 @@ func (x *AroundResponse) String() string {
 func (*AroundResponse) ProtoMessage() {}
 
 func (x *AroundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[18]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +1216,7 @@ func (x *AroundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AroundResponse.ProtoReflect.Descriptor instead.
 func (*AroundResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AroundResponse) GetUserIds() []string {
@@ -970,7 +1236,7 @@ type NearbyChanged struct {
 
 func (x *NearbyChanged) Reset() {
 	*x = NearbyChanged{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1248,7 @@ func (x *NearbyChanged) String() string {
 func (*NearbyChanged) ProtoMessage() {}
 
 func (x *NearbyChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[19]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1261,115 @@ func (x *NearbyChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyChanged.ProtoReflect.Descriptor instead.
 func (*NearbyChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{25}
+}
+
+// NearbyFiltersChanged is sent to the user's devices when their filters change. Call Nearby.GetFilters to get
+// the new values.
+type NearbyFiltersChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NearbyFiltersChanged) Reset() {
+	*x = NearbyFiltersChanged{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NearbyFiltersChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NearbyFiltersChanged) ProtoMessage() {}
+
+func (x *NearbyFiltersChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NearbyFiltersChanged.ProtoReflect.Descriptor instead.
+func (*NearbyFiltersChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{26}
+}
+
+// NearbyFilters limits a user's nearby list to the users who match every filter that is set. A profile field
+// that is hidden from the user counts as empty, so a filter cannot reveal it.
+type NearbyFilters struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	MaxKm               uint32                 `protobuf:"varint,1,opt,name=max_km,json=maxKm,proto3" json:"max_km,omitempty"`                                             // The largest `within_km` to list: 2, 5, 10 or 25. Zero means no limit.
+	Genders             []string               `protobuf:"bytes,2,rep,name=genders,proto3" json:"genders,omitempty"`                                                       // Any of "woman", "man" and "non-binary". Empty means everyone.
+	WithPhoto           bool                   `protobuf:"varint,3,opt,name=with_photo,json=withPhoto,proto3" json:"with_photo,omitempty"`                                 // Lists only users with an avatar.
+	WithSharedInterests bool                   `protobuf:"varint,4,opt,name=with_shared_interests,json=withSharedInterests,proto3" json:"with_shared_interests,omitempty"` // Lists only users who share an interest. Ignored if the user has no tags or has paused matching.
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *NearbyFilters) Reset() {
+	*x = NearbyFilters{}
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NearbyFilters) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NearbyFilters) ProtoMessage() {}
+
+func (x *NearbyFilters) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NearbyFilters.ProtoReflect.Descriptor instead.
+func (*NearbyFilters) Descriptor() ([]byte, []int) {
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NearbyFilters) GetMaxKm() uint32 {
+	if x != nil {
+		return x.MaxKm
+	}
+	return 0
+}
+
+func (x *NearbyFilters) GetGenders() []string {
+	if x != nil {
+		return x.Genders
+	}
+	return nil
+}
+
+func (x *NearbyFilters) GetWithPhoto() bool {
+	if x != nil {
+		return x.WithPhoto
+	}
+	return false
+}
+
+func (x *NearbyFilters) GetWithSharedInterests() bool {
+	if x != nil {
+		return x.WithSharedInterests
+	}
+	return false
 }
 
 // NearbyPosition stores the area in which the user is visible.
@@ -1012,7 +1386,7 @@ type NearbyPosition struct {
 
 func (x *NearbyPosition) Reset() {
 	*x = NearbyPosition{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1398,7 @@ func (x *NearbyPosition) String() string {
 func (*NearbyPosition) ProtoMessage() {}
 
 func (x *NearbyPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[20]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1411,7 @@ func (x *NearbyPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyPosition.ProtoReflect.Descriptor instead.
 func (*NearbyPosition) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NearbyPosition) GetArea() string {
@@ -1086,7 +1460,7 @@ type DistrictPerson struct {
 
 func (x *DistrictPerson) Reset() {
 	*x = DistrictPerson{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1472,7 @@ func (x *DistrictPerson) String() string {
 func (*DistrictPerson) ProtoMessage() {}
 
 func (x *DistrictPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[21]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1485,7 @@ func (x *DistrictPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrictPerson.ProtoReflect.Descriptor instead.
 func (*DistrictPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DistrictPerson) GetUserId() string {
@@ -1131,7 +1505,7 @@ type NearbyQuota struct {
 
 func (x *NearbyQuota) Reset() {
 	*x = NearbyQuota{}
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1517,7 @@ func (x *NearbyQuota) String() string {
 func (*NearbyQuota) ProtoMessage() {}
 
 func (x *NearbyQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[22]
+	mi := &file_actors_feature_nearby_nearby_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1530,7 @@ func (x *NearbyQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearbyQuota.ProtoReflect.Descriptor instead.
 func (*NearbyQuota) Descriptor() ([]byte, []int) {
-	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_nearby_nearby_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NearbyQuota) GetCountsUntil() int64 {
@@ -1196,14 +1570,26 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\vmax_minutes\x18\x06 \x01(\rR\n" +
 	"maxMinutes\"+\n" +
 	"\x11FindNearbyRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"[\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x80\x01\n" +
 	"\x12FindNearbyResponse\x12-\n" +
 	"\x06people\x18\x01 \x03(\v2\x15.kith.v1.NearbyPersonR\x06people\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\\\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12#\n" +
+	"\rrecheck_token\x18\x03 \x01(\tR\frecheckToken\"\\\n" +
 	"\fNearbyPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1b\n" +
 	"\twithin_km\x18\x02 \x01(\rR\bwithinKm\x12\x16\n" +
-	"\x06shared\x18\x03 \x03(\tR\x06shared\"\x13\n" +
+	"\x06shared\x18\x03 \x03(\tR\x06shared\"V\n" +
+	"\x14RecheckNearbyRequest\x12\x19\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12#\n" +
+	"\rrecheck_token\x18\x02 \x01(\tR\frecheckToken\";\n" +
+	"\x15RecheckNearbyResponse\x12\"\n" +
+	"\rgone_user_ids\x18\x01 \x03(\tR\vgoneUserIds\"K\n" +
+	"\x17SetNearbyFiltersRequest\x120\n" +
+	"\afilters\x18\x01 \x01(\v2\x16.kith.v1.NearbyFiltersR\afilters\"\x1a\n" +
+	"\x18SetNearbyFiltersResponse\"\x19\n" +
+	"\x17GetNearbyFiltersRequest\"L\n" +
+	"\x18GetNearbyFiltersResponse\x120\n" +
+	"\afilters\x18\x01 \x01(\v2\x16.kith.v1.NearbyFiltersR\afilters\"\x13\n" +
 	"\x11TickNearbyRequest\"\x14\n" +
 	"\x12TickNearbyResponse\"C\n" +
 	"\x14GetNearbyAreaRequest\x12\x17\n" +
@@ -1223,7 +1609,14 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\"+\n" +
 	"\x0eAroundResponse\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"\x1c\n" +
-	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"\xef\x01\n" +
+	"\rNearbyChanged:\v\x92\xb5\x18\a\b\xf0\x03\x10\x02\x18\x01\"#\n" +
+	"\x14NearbyFiltersChanged:\v\x92\xb5\x18\a\b\xf1\x03\x10\x02\x18\x01\"\xd6\x01\n" +
+	"\rNearbyFilters\x12\x15\n" +
+	"\x06max_km\x18\x01 \x01(\rR\x05maxKm\x12\x1e\n" +
+	"\agenders\x18\x02 \x03(\tB\x04\xb8\xb5\x18\x04R\agenders\x12\x1d\n" +
+	"\n" +
+	"with_photo\x18\x03 \x01(\bR\twithPhoto\x122\n" +
+	"\x15with_shared_interests\x18\x04 \x01(\bR\x13withSharedInterests:;\x9a\xb5\x187\b\xab\x02\x1a$to filter your list of people nearby*\x06nearby0\x01@\x01X\x01\"\xef\x01\n" +
 	"\x0eNearbyPosition\x12\x12\n" +
 	"\x04area\x18\x01 \x01(\tR\x04area\x12\x1b\n" +
 	"\tnext_area\x18\x02 \x01(\tR\bnextArea\x12\x17\n" +
@@ -1233,18 +1626,29 @@ const file_actors_feature_nearby_nearby_proto_rawDesc = "" +
 	"\x0eDistrictPerson\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId:S\x9a\xb5\x18O\b\xa9\x02\x1a4to let people nearby find you while you’re visible0\x01@\x01J\x02\x06\x03R\x04areaR\x04userX\x01\"\x86\x01\n" +
 	"\vNearbyQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:T\x9a\xb5\x18P\b\xaa\x02\x1a/to limit how many locations you can search from*\x06nearby0\x01@\x01X\x01r\fcounts_until2\xfa\x05\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:T\x9a\xb5\x18P\b\xaa\x02\x1a/to limit how many locations you can search from*\x06nearby0\x01@\x01X\x01r\fcounts_until2\x91\b\n" +
 	"\x06Nearby\x12L\n" +
 	"\x04Show\x12\x1a.kith.v1.ShowNearbyRequest\x1a\x1b.kith.v1.ShowNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12L\n" +
 	"\x04Move\x12\x1a.kith.v1.MoveNearbyRequest\x1a\x1b.kith.v1.MoveNearbyResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12O\n" +
 	"\x04Hide\x12\x1a.kith.v1.HideNearbyRequest\x1a\x1b.kith.v1.HideNearbyResponse\"\x0e\x8a\xb5\x18\n" +
 	"\b\x010\x01@\x01H\x01P\x01\x12O\n" +
 	"\x05State\x12\x1b.kith.v1.NearbyStateRequest\x1a\x1c.kith.v1.NearbyStateResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12L\n" +
-	"\x04Find\x12\x1a.kith.v1.FindNearbyRequest\x1a\x1b.kith.v1.FindNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x04Find\x12\x1a.kith.v1.FindNearbyRequest\x1a\x1b.kith.v1.FindNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12U\n" +
+	"\aRecheck\x12\x1d.kith.v1.RecheckNearbyRequest\x1a\x1e.kith.v1.RecheckNearbyResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12^\n" +
+	"\n" +
+	"SetFilters\x12 .kith.v1.SetNearbyFiltersRequest\x1a!.kith.v1.SetNearbyFiltersResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12^\n" +
+	"\n" +
+	"GetFilters\x12 .kith.v1.GetNearbyFiltersRequest\x1a!.kith.v1.GetNearbyFiltersResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
 	"\x04Tick\x12\x1a.kith.v1.TickNearbyRequest\x1a\x1b.kith.v1.TickNearbyResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12`\n" +
 	"\aGetArea\x12\x1d.kith.v1.GetNearbyAreaRequest\x1a\x1e.kith.v1.GetNearbyAreaResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12_\n" +
 	"\x0eUpdateDistrict\x12\x1e.kith.v1.UpdateDistrictRequest\x1a\x1f.kith.v1.UpdateDistrictResponse\"\f\x8a\xb5\x18\b\b\x05(\x010\x01@\x01\x12R\n" +
-	"\x06Around\x12\x16.kith.v1.AroundRequest\x1a\x17.kith.v1.AroundResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x06Around\x12\x16.kith.v1.AroundRequest\x1a\x17.kith.v1.AroundResponse\"\x17\x8a\xb5\x18\x10\b\x05\x12\bdistrict(\x01@\x01\x90\x02\x01B\xb7\x03\xaa\xb6\x18\x96\x01\n" +
+	"$to filter your list of people nearby\x1aKчтобы фильтровать ваш список людей рядом\"!用于筛选你附近的人列表\xaa\xb6\x18q\n" +
+	"\x06max km\x12\x16maximum distance in km\x1a5максимальное расстояние в км\"\x18最大距离（公里）\xaa\xb6\x18\x19\n" +
+	"\agenders\x1a\x06пол\"\x06性别\xaa\xb6\x18$\n" +
+	"\n" +
+	"with photo\x1a\vс фото\"\t有头像\xaa\xb6\x18N\n" +
+	"\x15with shared interests\x1a$с общими интересами\"\x0f有共同兴趣Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_nearby_nearby_proto_rawDescOnce sync.Once
@@ -1258,57 +1662,73 @@ func file_actors_feature_nearby_nearby_proto_rawDescGZIP() []byte {
 	return file_actors_feature_nearby_nearby_proto_rawDescData
 }
 
-var file_actors_feature_nearby_nearby_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_actors_feature_nearby_nearby_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_actors_feature_nearby_nearby_proto_goTypes = []any{
-	(*ShowNearbyRequest)(nil),      // 0: kith.v1.ShowNearbyRequest
-	(*ShowNearbyResponse)(nil),     // 1: kith.v1.ShowNearbyResponse
-	(*MoveNearbyRequest)(nil),      // 2: kith.v1.MoveNearbyRequest
-	(*MoveNearbyResponse)(nil),     // 3: kith.v1.MoveNearbyResponse
-	(*HideNearbyRequest)(nil),      // 4: kith.v1.HideNearbyRequest
-	(*HideNearbyResponse)(nil),     // 5: kith.v1.HideNearbyResponse
-	(*NearbyStateRequest)(nil),     // 6: kith.v1.NearbyStateRequest
-	(*NearbyStateResponse)(nil),    // 7: kith.v1.NearbyStateResponse
-	(*FindNearbyRequest)(nil),      // 8: kith.v1.FindNearbyRequest
-	(*FindNearbyResponse)(nil),     // 9: kith.v1.FindNearbyResponse
-	(*NearbyPerson)(nil),           // 10: kith.v1.NearbyPerson
-	(*TickNearbyRequest)(nil),      // 11: kith.v1.TickNearbyRequest
-	(*TickNearbyResponse)(nil),     // 12: kith.v1.TickNearbyResponse
-	(*GetNearbyAreaRequest)(nil),   // 13: kith.v1.GetNearbyAreaRequest
-	(*GetNearbyAreaResponse)(nil),  // 14: kith.v1.GetNearbyAreaResponse
-	(*UpdateDistrictRequest)(nil),  // 15: kith.v1.UpdateDistrictRequest
-	(*UpdateDistrictResponse)(nil), // 16: kith.v1.UpdateDistrictResponse
-	(*AroundRequest)(nil),          // 17: kith.v1.AroundRequest
-	(*AroundResponse)(nil),         // 18: kith.v1.AroundResponse
-	(*NearbyChanged)(nil),          // 19: kith.v1.NearbyChanged
-	(*NearbyPosition)(nil),         // 20: kith.v1.NearbyPosition
-	(*DistrictPerson)(nil),         // 21: kith.v1.DistrictPerson
-	(*NearbyQuota)(nil),            // 22: kith.v1.NearbyQuota
+	(*ShowNearbyRequest)(nil),        // 0: kith.v1.ShowNearbyRequest
+	(*ShowNearbyResponse)(nil),       // 1: kith.v1.ShowNearbyResponse
+	(*MoveNearbyRequest)(nil),        // 2: kith.v1.MoveNearbyRequest
+	(*MoveNearbyResponse)(nil),       // 3: kith.v1.MoveNearbyResponse
+	(*HideNearbyRequest)(nil),        // 4: kith.v1.HideNearbyRequest
+	(*HideNearbyResponse)(nil),       // 5: kith.v1.HideNearbyResponse
+	(*NearbyStateRequest)(nil),       // 6: kith.v1.NearbyStateRequest
+	(*NearbyStateResponse)(nil),      // 7: kith.v1.NearbyStateResponse
+	(*FindNearbyRequest)(nil),        // 8: kith.v1.FindNearbyRequest
+	(*FindNearbyResponse)(nil),       // 9: kith.v1.FindNearbyResponse
+	(*NearbyPerson)(nil),             // 10: kith.v1.NearbyPerson
+	(*RecheckNearbyRequest)(nil),     // 11: kith.v1.RecheckNearbyRequest
+	(*RecheckNearbyResponse)(nil),    // 12: kith.v1.RecheckNearbyResponse
+	(*SetNearbyFiltersRequest)(nil),  // 13: kith.v1.SetNearbyFiltersRequest
+	(*SetNearbyFiltersResponse)(nil), // 14: kith.v1.SetNearbyFiltersResponse
+	(*GetNearbyFiltersRequest)(nil),  // 15: kith.v1.GetNearbyFiltersRequest
+	(*GetNearbyFiltersResponse)(nil), // 16: kith.v1.GetNearbyFiltersResponse
+	(*TickNearbyRequest)(nil),        // 17: kith.v1.TickNearbyRequest
+	(*TickNearbyResponse)(nil),       // 18: kith.v1.TickNearbyResponse
+	(*GetNearbyAreaRequest)(nil),     // 19: kith.v1.GetNearbyAreaRequest
+	(*GetNearbyAreaResponse)(nil),    // 20: kith.v1.GetNearbyAreaResponse
+	(*UpdateDistrictRequest)(nil),    // 21: kith.v1.UpdateDistrictRequest
+	(*UpdateDistrictResponse)(nil),   // 22: kith.v1.UpdateDistrictResponse
+	(*AroundRequest)(nil),            // 23: kith.v1.AroundRequest
+	(*AroundResponse)(nil),           // 24: kith.v1.AroundResponse
+	(*NearbyChanged)(nil),            // 25: kith.v1.NearbyChanged
+	(*NearbyFiltersChanged)(nil),     // 26: kith.v1.NearbyFiltersChanged
+	(*NearbyFilters)(nil),            // 27: kith.v1.NearbyFilters
+	(*NearbyPosition)(nil),           // 28: kith.v1.NearbyPosition
+	(*DistrictPerson)(nil),           // 29: kith.v1.DistrictPerson
+	(*NearbyQuota)(nil),              // 30: kith.v1.NearbyQuota
 }
 var file_actors_feature_nearby_nearby_proto_depIdxs = []int32{
 	10, // 0: kith.v1.FindNearbyResponse.people:type_name -> kith.v1.NearbyPerson
-	0,  // 1: kith.v1.Nearby.Show:input_type -> kith.v1.ShowNearbyRequest
-	2,  // 2: kith.v1.Nearby.Move:input_type -> kith.v1.MoveNearbyRequest
-	4,  // 3: kith.v1.Nearby.Hide:input_type -> kith.v1.HideNearbyRequest
-	6,  // 4: kith.v1.Nearby.State:input_type -> kith.v1.NearbyStateRequest
-	8,  // 5: kith.v1.Nearby.Find:input_type -> kith.v1.FindNearbyRequest
-	11, // 6: kith.v1.Nearby.Tick:input_type -> kith.v1.TickNearbyRequest
-	13, // 7: kith.v1.Nearby.GetArea:input_type -> kith.v1.GetNearbyAreaRequest
-	15, // 8: kith.v1.Nearby.UpdateDistrict:input_type -> kith.v1.UpdateDistrictRequest
-	17, // 9: kith.v1.Nearby.Around:input_type -> kith.v1.AroundRequest
-	1,  // 10: kith.v1.Nearby.Show:output_type -> kith.v1.ShowNearbyResponse
-	3,  // 11: kith.v1.Nearby.Move:output_type -> kith.v1.MoveNearbyResponse
-	5,  // 12: kith.v1.Nearby.Hide:output_type -> kith.v1.HideNearbyResponse
-	7,  // 13: kith.v1.Nearby.State:output_type -> kith.v1.NearbyStateResponse
-	9,  // 14: kith.v1.Nearby.Find:output_type -> kith.v1.FindNearbyResponse
-	12, // 15: kith.v1.Nearby.Tick:output_type -> kith.v1.TickNearbyResponse
-	14, // 16: kith.v1.Nearby.GetArea:output_type -> kith.v1.GetNearbyAreaResponse
-	16, // 17: kith.v1.Nearby.UpdateDistrict:output_type -> kith.v1.UpdateDistrictResponse
-	18, // 18: kith.v1.Nearby.Around:output_type -> kith.v1.AroundResponse
-	10, // [10:19] is the sub-list for method output_type
-	1,  // [1:10] is the sub-list for method input_type
-	1,  // [1:1] is the sub-list for extension type_name
-	1,  // [1:1] is the sub-list for extension extendee
-	0,  // [0:1] is the sub-list for field type_name
+	27, // 1: kith.v1.SetNearbyFiltersRequest.filters:type_name -> kith.v1.NearbyFilters
+	27, // 2: kith.v1.GetNearbyFiltersResponse.filters:type_name -> kith.v1.NearbyFilters
+	0,  // 3: kith.v1.Nearby.Show:input_type -> kith.v1.ShowNearbyRequest
+	2,  // 4: kith.v1.Nearby.Move:input_type -> kith.v1.MoveNearbyRequest
+	4,  // 5: kith.v1.Nearby.Hide:input_type -> kith.v1.HideNearbyRequest
+	6,  // 6: kith.v1.Nearby.State:input_type -> kith.v1.NearbyStateRequest
+	8,  // 7: kith.v1.Nearby.Find:input_type -> kith.v1.FindNearbyRequest
+	11, // 8: kith.v1.Nearby.Recheck:input_type -> kith.v1.RecheckNearbyRequest
+	13, // 9: kith.v1.Nearby.SetFilters:input_type -> kith.v1.SetNearbyFiltersRequest
+	15, // 10: kith.v1.Nearby.GetFilters:input_type -> kith.v1.GetNearbyFiltersRequest
+	17, // 11: kith.v1.Nearby.Tick:input_type -> kith.v1.TickNearbyRequest
+	19, // 12: kith.v1.Nearby.GetArea:input_type -> kith.v1.GetNearbyAreaRequest
+	21, // 13: kith.v1.Nearby.UpdateDistrict:input_type -> kith.v1.UpdateDistrictRequest
+	23, // 14: kith.v1.Nearby.Around:input_type -> kith.v1.AroundRequest
+	1,  // 15: kith.v1.Nearby.Show:output_type -> kith.v1.ShowNearbyResponse
+	3,  // 16: kith.v1.Nearby.Move:output_type -> kith.v1.MoveNearbyResponse
+	5,  // 17: kith.v1.Nearby.Hide:output_type -> kith.v1.HideNearbyResponse
+	7,  // 18: kith.v1.Nearby.State:output_type -> kith.v1.NearbyStateResponse
+	9,  // 19: kith.v1.Nearby.Find:output_type -> kith.v1.FindNearbyResponse
+	12, // 20: kith.v1.Nearby.Recheck:output_type -> kith.v1.RecheckNearbyResponse
+	14, // 21: kith.v1.Nearby.SetFilters:output_type -> kith.v1.SetNearbyFiltersResponse
+	16, // 22: kith.v1.Nearby.GetFilters:output_type -> kith.v1.GetNearbyFiltersResponse
+	18, // 23: kith.v1.Nearby.Tick:output_type -> kith.v1.TickNearbyResponse
+	20, // 24: kith.v1.Nearby.GetArea:output_type -> kith.v1.GetNearbyAreaResponse
+	22, // 25: kith.v1.Nearby.UpdateDistrict:output_type -> kith.v1.UpdateDistrictResponse
+	24, // 26: kith.v1.Nearby.Around:output_type -> kith.v1.AroundResponse
+	15, // [15:27] is the sub-list for method output_type
+	3,  // [3:15] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_nearby_nearby_proto_init() }
@@ -1323,7 +1743,7 @@ func file_actors_feature_nearby_nearby_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_nearby_nearby_proto_rawDesc), len(file_actors_feature_nearby_nearby_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

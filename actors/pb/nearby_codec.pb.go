@@ -101,6 +101,66 @@ func (m *NearbyPerson) MarshalToSizedBufferVT(b []byte) (int, error) { return Pr
 func (m *NearbyPerson) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *NearbyPerson) CloneVT() *NearbyPerson                       { return ProtoClone(m).(*NearbyPerson) }
 
+func (m *RecheckNearbyRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckNearbyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckNearbyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RecheckNearbyRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckNearbyRequest) CloneVT() *RecheckNearbyRequest {
+	return ProtoClone(m).(*RecheckNearbyRequest)
+}
+
+func (m *RecheckNearbyResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RecheckNearbyResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RecheckNearbyResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RecheckNearbyResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RecheckNearbyResponse) CloneVT() *RecheckNearbyResponse {
+	return ProtoClone(m).(*RecheckNearbyResponse)
+}
+
+func (m *SetNearbyFiltersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetNearbyFiltersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetNearbyFiltersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetNearbyFiltersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetNearbyFiltersRequest) CloneVT() *SetNearbyFiltersRequest {
+	return ProtoClone(m).(*SetNearbyFiltersRequest)
+}
+
+func (m *SetNearbyFiltersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetNearbyFiltersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetNearbyFiltersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetNearbyFiltersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetNearbyFiltersResponse) CloneVT() *SetNearbyFiltersResponse {
+	return ProtoClone(m).(*SetNearbyFiltersResponse)
+}
+
+func (m *GetNearbyFiltersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNearbyFiltersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNearbyFiltersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GetNearbyFiltersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNearbyFiltersRequest) CloneVT() *GetNearbyFiltersRequest {
+	return ProtoClone(m).(*GetNearbyFiltersRequest)
+}
+
+func (m *GetNearbyFiltersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *GetNearbyFiltersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *GetNearbyFiltersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *GetNearbyFiltersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *GetNearbyFiltersResponse) CloneVT() *GetNearbyFiltersResponse {
+	return ProtoClone(m).(*GetNearbyFiltersResponse)
+}
+
 func (m *TickNearbyRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *TickNearbyRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *TickNearbyRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -178,6 +238,22 @@ func (m *NearbyChanged) MarshalVT() ([]byte, error)                   { return P
 func (m *NearbyChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *NearbyChanged) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *NearbyChanged) CloneVT() *NearbyChanged                      { return ProtoClone(m).(*NearbyChanged) }
+
+func (m *NearbyFiltersChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *NearbyFiltersChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NearbyFiltersChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NearbyFiltersChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NearbyFiltersChanged) CloneVT() *NearbyFiltersChanged {
+	return ProtoClone(m).(*NearbyFiltersChanged)
+}
+
+func (m *NearbyFilters) SizeVT() int                                  { return ProtoSize(m) }
+func (m *NearbyFilters) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *NearbyFilters) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *NearbyFilters) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *NearbyFilters) CloneVT() *NearbyFilters                      { return ProtoClone(m).(*NearbyFilters) }
 
 func (m *NearbyPosition) SizeVT() int                { return ProtoSize(m) }
 func (m *NearbyPosition) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }

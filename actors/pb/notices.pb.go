@@ -21,6 +21,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type PersonNotice_Kind int32
+
+const (
+	PersonNotice_KIND_UNSPECIFIED PersonNotice_Kind = 0
+	PersonNotice_FRIEND_REQUEST   PersonNotice_Kind = 1 // The person sent the user a friend request.
+	PersonNotice_FRIEND_ACCEPTED  PersonNotice_Kind = 2 // The person accepted the user's friend request.
+	PersonNotice_NEW_FRIEND       PersonNotice_Kind = 3 // The user's rules accepted the person's request automatically.
+	PersonNotice_FOLLOW_REQUEST   PersonNotice_Kind = 4 // The person asked to follow the user.
+	PersonNotice_NEW_FOLLOWER     PersonNotice_Kind = 5 // The person followed the user without needing approval.
+	PersonNotice_CONTACT_JOINED   PersonNotice_Kind = 6 // The person is in the user's address book, and has signed up.
+)
+
+// Enum value maps for PersonNotice_Kind.
+var (
+	PersonNotice_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "FRIEND_REQUEST",
+		2: "FRIEND_ACCEPTED",
+		3: "NEW_FRIEND",
+		4: "FOLLOW_REQUEST",
+		5: "NEW_FOLLOWER",
+		6: "CONTACT_JOINED",
+	}
+	PersonNotice_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"FRIEND_REQUEST":   1,
+		"FRIEND_ACCEPTED":  2,
+		"NEW_FRIEND":       3,
+		"FOLLOW_REQUEST":   4,
+		"NEW_FOLLOWER":     5,
+		"CONTACT_JOINED":   6,
+	}
+)
+
+func (x PersonNotice_Kind) Enum() *PersonNotice_Kind {
+	p := new(PersonNotice_Kind)
+	*p = x
+	return p
+}
+
+func (x PersonNotice_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PersonNotice_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_notices_notices_proto_enumTypes[0].Descriptor()
+}
+
+func (PersonNotice_Kind) Type() protoreflect.EnumType {
+	return &file_actors_feature_notices_notices_proto_enumTypes[0]
+}
+
+func (x PersonNotice_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PersonNotice_Kind.Descriptor instead.
+func (PersonNotice_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{13, 0}
+}
+
 type PostNotice_Why int32
 
 const (
@@ -92,11 +153,11 @@ func (x PostNotice_Why) String() string {
 }
 
 func (PostNotice_Why) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_notices_notices_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_notices_notices_proto_enumTypes[1].Descriptor()
 }
 
 func (PostNotice_Why) Type() protoreflect.EnumType {
-	return &file_actors_feature_notices_notices_proto_enumTypes[0]
+	return &file_actors_feature_notices_notices_proto_enumTypes[1]
 }
 
 func (x PostNotice_Why) Number() protoreflect.EnumNumber {
@@ -105,7 +166,7 @@ func (x PostNotice_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PostNotice_Why.Descriptor instead.
 func (PostNotice_Why) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{7, 0}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type ActivityRequest struct {
@@ -422,6 +483,386 @@ func (*NotifyOfPostResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{5}
 }
 
+type ListPersonNoticesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPersonNoticesRequest) Reset() {
+	*x = ListPersonNoticesRequest{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPersonNoticesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPersonNoticesRequest) ProtoMessage() {}
+
+func (x *ListPersonNoticesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPersonNoticesRequest.ProtoReflect.Descriptor instead.
+func (*ListPersonNoticesRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{6}
+}
+
+type ListPersonNoticesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notices       []*PersonNotice        `protobuf:"bytes,1,rep,name=notices,proto3" json:"notices,omitempty"` // Newest first.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPersonNoticesResponse) Reset() {
+	*x = ListPersonNoticesResponse{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPersonNoticesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPersonNoticesResponse) ProtoMessage() {}
+
+func (x *ListPersonNoticesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPersonNoticesResponse.ProtoReflect.Descriptor instead.
+func (*ListPersonNoticesResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListPersonNoticesResponse) GetNotices() []*PersonNotice {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+type MarkPersonNoticesSeenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The highest `seq` that the user has seen. Zero marks all notices.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkPersonNoticesSeenRequest) Reset() {
+	*x = MarkPersonNoticesSeenRequest{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkPersonNoticesSeenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkPersonNoticesSeenRequest) ProtoMessage() {}
+
+func (x *MarkPersonNoticesSeenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkPersonNoticesSeenRequest.ProtoReflect.Descriptor instead.
+func (*MarkPersonNoticesSeenRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *MarkPersonNoticesSeenRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *MarkPersonNoticesSeenRequest) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type MarkPersonNoticesSeenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkPersonNoticesSeenResponse) Reset() {
+	*x = MarkPersonNoticesSeenResponse{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkPersonNoticesSeenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkPersonNoticesSeenResponse) ProtoMessage() {}
+
+func (x *MarkPersonNoticesSeenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkPersonNoticesSeenResponse.ProtoReflect.Descriptor instead.
+func (*MarkPersonNoticesSeenResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{9}
+}
+
+type NotifyOfFollowerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Follower      uint64                 `protobuf:"varint,1,opt,name=follower,proto3" json:"follower,omitempty"`                        // User number.
+	Kind          PersonNotice_Kind      `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.PersonNotice_Kind" json:"kind,omitempty"` // If set, the follower is the caller. Otherwise, the notice is deleted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotifyOfFollowerRequest) Reset() {
+	*x = NotifyOfFollowerRequest{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotifyOfFollowerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotifyOfFollowerRequest) ProtoMessage() {}
+
+func (x *NotifyOfFollowerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotifyOfFollowerRequest.ProtoReflect.Descriptor instead.
+func (*NotifyOfFollowerRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *NotifyOfFollowerRequest) GetFollower() uint64 {
+	if x != nil {
+		return x.Follower
+	}
+	return 0
+}
+
+func (x *NotifyOfFollowerRequest) GetKind() PersonNotice_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return PersonNotice_KIND_UNSPECIFIED
+}
+
+type NotifyOfFollowerResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotifyOfFollowerResponse) Reset() {
+	*x = NotifyOfFollowerResponse{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotifyOfFollowerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotifyOfFollowerResponse) ProtoMessage() {}
+
+func (x *NotifyOfFollowerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotifyOfFollowerResponse.ProtoReflect.Descriptor instead.
+func (*NotifyOfFollowerResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{11}
+}
+
+// PersonNoticesChanged is sent to a user's devices when a notice about a person is added, read or deleted.
+// Refetch the list with Notices.ListPeople.
+type PersonNoticesChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Added         PersonNotice_Kind      `protobuf:"varint,1,opt,name=added,proto3,enum=kith.v1.PersonNotice_Kind" json:"added,omitempty"` // The kind of the new notice, if one was added.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonNoticesChanged) Reset() {
+	*x = PersonNoticesChanged{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonNoticesChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonNoticesChanged) ProtoMessage() {}
+
+func (x *PersonNoticesChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonNoticesChanged.ProtoReflect.Descriptor instead.
+func (*PersonNoticesChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PersonNoticesChanged) GetAdded() PersonNotice_Kind {
+	if x != nil {
+		return x.Added
+	}
+	return PersonNotice_KIND_UNSPECIFIED
+}
+
+// A PersonNotice reports an action by a friend, follower or contact. It is deleted when the request or
+// relationship ends, or when the user blocks that person.
+type PersonNotice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          PersonNotice_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.PersonNotice_Kind" json:"kind,omitempty"` // What happened.
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`               // The person.
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`                                    // Unix milliseconds.
+	Unread        bool                   `protobuf:"varint,4,opt,name=unread,proto3" json:"unread,omitempty"`                            // True until Notices.MarkPeopleSeen.
+	Seq           uint64                 `protobuf:"varint,5,opt,name=seq,proto3" json:"seq,omitempty"`                                  // The seq of the PersonNoticesChanged event that announced the notice.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonNotice) Reset() {
+	*x = PersonNotice{}
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonNotice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonNotice) ProtoMessage() {}
+
+func (x *PersonNotice) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonNotice.ProtoReflect.Descriptor instead.
+func (*PersonNotice) Descriptor() ([]byte, []int) {
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PersonNotice) GetKind() PersonNotice_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return PersonNotice_KIND_UNSPECIFIED
+}
+
+func (x *PersonNotice) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *PersonNotice) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *PersonNotice) GetUnread() bool {
+	if x != nil {
+		return x.Unread
+	}
+	return false
+}
+
+func (x *PersonNotice) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
 // ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
 // notices are marked as read.
 type ActivityChanged struct {
@@ -434,7 +875,7 @@ type ActivityChanged struct {
 
 func (x *ActivityChanged) Reset() {
 	*x = ActivityChanged{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +887,7 @@ func (x *ActivityChanged) String() string {
 func (*ActivityChanged) ProtoMessage() {}
 
 func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[6]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +900,7 @@ func (x *ActivityChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityChanged.ProtoReflect.Descriptor instead.
 func (*ActivityChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{6}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActivityChanged) GetUnread() uint32 {
@@ -498,7 +939,7 @@ type PostNotice struct {
 
 func (x *PostNotice) Reset() {
 	*x = PostNotice{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +951,7 @@ func (x *PostNotice) String() string {
 func (*PostNotice) ProtoMessage() {}
 
 func (x *PostNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[7]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +964,7 @@ func (x *PostNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice.ProtoReflect.Descriptor instead.
 func (*PostNotice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{7}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PostNotice) GetConversationId() uint64 {
@@ -607,7 +1048,7 @@ type UnseenAlerts struct {
 
 func (x *UnseenAlerts) Reset() {
 	*x = UnseenAlerts{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +1060,7 @@ func (x *UnseenAlerts) String() string {
 func (*UnseenAlerts) ProtoMessage() {}
 
 func (x *UnseenAlerts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[8]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +1073,7 @@ func (x *UnseenAlerts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenAlerts.ProtoReflect.Descriptor instead.
 func (*UnseenAlerts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UnseenAlerts) GetAlerts() []*UnseenAlerts_Alert {
@@ -662,7 +1103,7 @@ type PostNotice_Cause struct {
 
 func (x *PostNotice_Cause) Reset() {
 	*x = PostNotice_Cause{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +1115,7 @@ func (x *PostNotice_Cause) String() string {
 func (*PostNotice_Cause) ProtoMessage() {}
 
 func (x *PostNotice_Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[9]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +1128,7 @@ func (x *PostNotice_Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostNotice_Cause.ProtoReflect.Descriptor instead.
 func (*PostNotice_Cause) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{7, 0}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{15, 0}
 }
 
 func (x *PostNotice_Cause) GetWhy() PostNotice_Why {
@@ -731,7 +1172,7 @@ type UnseenAlerts_Alert struct {
 
 func (x *UnseenAlerts_Alert) Reset() {
 	*x = UnseenAlerts_Alert{}
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +1184,7 @@ func (x *UnseenAlerts_Alert) String() string {
 func (*UnseenAlerts_Alert) ProtoMessage() {}
 
 func (x *UnseenAlerts_Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_notices_notices_proto_msgTypes[10]
+	mi := &file_actors_feature_notices_notices_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +1197,7 @@ func (x *UnseenAlerts_Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenAlerts_Alert.ProtoReflect.Descriptor instead.
 func (*UnseenAlerts_Alert) Descriptor() ([]byte, []int) {
-	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{8, 0}
+	return file_actors_feature_notices_notices_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *UnseenAlerts_Alert) GetAt() int64 {
@@ -817,7 +1258,36 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\acomment\x18\x06 \x01(\x04R\acomment\x12\x1c\n" +
 	"\twithdrawn\x18\a \x01(\bR\twithdrawn\x12\x0e\n" +
 	"\x02by\x18\b \x01(\tR\x02by\"\x16\n" +
-	"\x14NotifyOfPostResponse\"c\n" +
+	"\x14NotifyOfPostResponse\"\x1a\n" +
+	"\x18ListPersonNoticesRequest\"L\n" +
+	"\x19ListPersonNoticesResponse\x12/\n" +
+	"\anotices\x18\x01 \x03(\v2\x15.kith.v1.PersonNoticeR\anotices\"W\n" +
+	"\x1cMarkPersonNoticesSeenRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x1f\n" +
+	"\x1dMarkPersonNoticesSeenResponse\"e\n" +
+	"\x17NotifyOfFollowerRequest\x12\x1a\n" +
+	"\bfollower\x18\x01 \x01(\x04R\bfollower\x12.\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x04kind\"\x1a\n" +
+	"\x18NotifyOfFollowerResponse\"U\n" +
+	"\x14PersonNoticesChanged\x120\n" +
+	"\x05added\x18\x01 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x05added:\v\x92\xb5\x18\a\b\xa0\a\x10\x02\x18\x01\"\x9b\x03\n" +
+	"\fPersonNotice\x12.\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x04kind\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06unread\x18\x04 \x01(\bR\x06unread\x12\x10\n" +
+	"\x03seq\x18\x05 \x01(\x04R\x03seq\"\x8f\x01\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eFRIEND_REQUEST\x10\x01\x12\x13\n" +
+	"\x0fFRIEND_ACCEPTED\x10\x02\x12\x0e\n" +
+	"\n" +
+	"NEW_FRIEND\x10\x03\x12\x12\n" +
+	"\x0eFOLLOW_REQUEST\x10\x04\x12\x10\n" +
+	"\fNEW_FOLLOWER\x10\x05\x12\x12\n" +
+	"\x0eCONTACT_JOINED\x10\x06:v\x9a\xb5\x18r\b\xb8\x06\x1a4to notify you of new friends, followers and contacts*\x0fpeople/activity0\x01@\x01J\x02\a\x03R\x04kindR\x04userX\x01b\factivity_ttlr\x02at\"c\n" +
 	"\x0fActivityChanged\x12\x16\n" +
 	"\x06unread\x18\x01 \x01(\rR\x06unread\x12+\n" +
 	"\x06notice\x18\x02 \x01(\v2\x13.kith.v1.PostNoticeR\x06notice:\v\x92\xb5\x18\a\b\xfa\x04\x10\x02\x18\x01\"\xaa\x06\n" +
@@ -865,13 +1335,26 @@ const file_actors_feature_notices_notices_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12)\n" +
 	"\x03why\x18\x04 \x01(\x0e2\x17.kith.v1.PostNotice.WhyR\x03why\x12\x12\n" +
-	"\x04mark\x18\x05 \x01(\rR\x04mark:7\x9a\xb5\x183\b\x85\x03\x1a\x1fto limit repeated notifications0\x01@\x01X\x01r\aends_at2\x83\x02\n" +
+	"\x04mark\x18\x05 \x01(\rR\x04mark:7\x9a\xb5\x183\b\x85\x03\x1a\x1fto limit repeated notifications0\x01@\x01X\x01r\aends_at2\xb9\x04\n" +
 	"\aNotices\x12H\n" +
 	"\x04List\x12\x18.kith.v1.ActivityRequest\x1a\x19.kith.v1.ActivityResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12[\n" +
 	"\bMarkSeen\x12 .kith.v1.MarkActivitySeenRequest\x1a!.kith.v1.MarkActivitySeenResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Q\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12`\n" +
+	"\n" +
+	"ListPeople\x12!.kith.v1.ListPersonNoticesRequest\x1a\".kith.v1.ListPersonNoticesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12k\n" +
+	"\x0eMarkPeopleSeen\x12%.kith.v1.MarkPersonNoticesSeenRequest\x1a&.kith.v1.MarkPersonNoticesSeenResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12e\n" +
+	"\x10NotifyOfFollower\x12 .kith.v1.NotifyOfFollowerRequest\x1a!.kith.v1.NotifyOfFollowerResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Q\n" +
 	"\x06Notify\x12\x1c.kith.v1.NotifyOfPostRequest\x1a\x1d.kith.v1.NotifyOfPostResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x9b\x05\xaa\xb6\x18\xdd\x01\n" +
+	"4to notify you of new friends, followers and contacts\x1amчтобы сообщать вам о новых друзьях, подписчиках и контактах\"6用于通知你有新的好友、关注者和联系人\xaa\xb6\x18<\n" +
+	"\x0efriend request\x1a\x1cзаявка в друзья\"\f好友请求\xaa\xb6\x18U\n" +
+	"\x0ffriend accepted\x1a+заявка в друзья принята\"\x15好友请求已通过\xaa\xb6\x18,\n" +
+	"\n" +
+	"new friend\x1a\x13новый друг\"\t新好友\xaa\xb6\x18B\n" +
+	"\x0efollow request\x1a\"запрос на подписку\"\f关注请求\xaa\xb6\x18;\n" +
+	"\fnew follower\x1a\x1dновый подписчик\"\f新关注者\xaa\xb6\x18W\n" +
+	"\x0econtact joined\x1a1контакт зарегистрировался\"\x12联系人已加入Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_notices_notices_proto_rawDescOnce sync.Once
@@ -885,42 +1368,61 @@ func file_actors_feature_notices_notices_proto_rawDescGZIP() []byte {
 	return file_actors_feature_notices_notices_proto_rawDescData
 }
 
-var file_actors_feature_notices_notices_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_actors_feature_notices_notices_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_actors_feature_notices_notices_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_actors_feature_notices_notices_proto_goTypes = []any{
-	(PostNotice_Why)(0),              // 0: kith.v1.PostNotice.Why
-	(*ActivityRequest)(nil),          // 1: kith.v1.ActivityRequest
-	(*ActivityResponse)(nil),         // 2: kith.v1.ActivityResponse
-	(*MarkActivitySeenRequest)(nil),  // 3: kith.v1.MarkActivitySeenRequest
-	(*MarkActivitySeenResponse)(nil), // 4: kith.v1.MarkActivitySeenResponse
-	(*NotifyOfPostRequest)(nil),      // 5: kith.v1.NotifyOfPostRequest
-	(*NotifyOfPostResponse)(nil),     // 6: kith.v1.NotifyOfPostResponse
-	(*ActivityChanged)(nil),          // 7: kith.v1.ActivityChanged
-	(*PostNotice)(nil),               // 8: kith.v1.PostNotice
-	(*UnseenAlerts)(nil),             // 9: kith.v1.UnseenAlerts
-	(*PostNotice_Cause)(nil),         // 10: kith.v1.PostNotice.Cause
-	(*UnseenAlerts_Alert)(nil),       // 11: kith.v1.UnseenAlerts.Alert
+	(PersonNotice_Kind)(0),                // 0: kith.v1.PersonNotice.Kind
+	(PostNotice_Why)(0),                   // 1: kith.v1.PostNotice.Why
+	(*ActivityRequest)(nil),               // 2: kith.v1.ActivityRequest
+	(*ActivityResponse)(nil),              // 3: kith.v1.ActivityResponse
+	(*MarkActivitySeenRequest)(nil),       // 4: kith.v1.MarkActivitySeenRequest
+	(*MarkActivitySeenResponse)(nil),      // 5: kith.v1.MarkActivitySeenResponse
+	(*NotifyOfPostRequest)(nil),           // 6: kith.v1.NotifyOfPostRequest
+	(*NotifyOfPostResponse)(nil),          // 7: kith.v1.NotifyOfPostResponse
+	(*ListPersonNoticesRequest)(nil),      // 8: kith.v1.ListPersonNoticesRequest
+	(*ListPersonNoticesResponse)(nil),     // 9: kith.v1.ListPersonNoticesResponse
+	(*MarkPersonNoticesSeenRequest)(nil),  // 10: kith.v1.MarkPersonNoticesSeenRequest
+	(*MarkPersonNoticesSeenResponse)(nil), // 11: kith.v1.MarkPersonNoticesSeenResponse
+	(*NotifyOfFollowerRequest)(nil),       // 12: kith.v1.NotifyOfFollowerRequest
+	(*NotifyOfFollowerResponse)(nil),      // 13: kith.v1.NotifyOfFollowerResponse
+	(*PersonNoticesChanged)(nil),          // 14: kith.v1.PersonNoticesChanged
+	(*PersonNotice)(nil),                  // 15: kith.v1.PersonNotice
+	(*ActivityChanged)(nil),               // 16: kith.v1.ActivityChanged
+	(*PostNotice)(nil),                    // 17: kith.v1.PostNotice
+	(*UnseenAlerts)(nil),                  // 18: kith.v1.UnseenAlerts
+	(*PostNotice_Cause)(nil),              // 19: kith.v1.PostNotice.Cause
+	(*UnseenAlerts_Alert)(nil),            // 20: kith.v1.UnseenAlerts.Alert
 }
 var file_actors_feature_notices_notices_proto_depIdxs = []int32{
-	8,  // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
-	0,  // 1: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
-	8,  // 2: kith.v1.ActivityChanged.notice:type_name -> kith.v1.PostNotice
-	0,  // 3: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
-	10, // 4: kith.v1.PostNotice.causes:type_name -> kith.v1.PostNotice.Cause
-	11, // 5: kith.v1.UnseenAlerts.alerts:type_name -> kith.v1.UnseenAlerts.Alert
-	0,  // 6: kith.v1.PostNotice.Cause.why:type_name -> kith.v1.PostNotice.Why
-	0,  // 7: kith.v1.UnseenAlerts.Alert.why:type_name -> kith.v1.PostNotice.Why
-	1,  // 8: kith.v1.Notices.List:input_type -> kith.v1.ActivityRequest
-	3,  // 9: kith.v1.Notices.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
-	5,  // 10: kith.v1.Notices.Notify:input_type -> kith.v1.NotifyOfPostRequest
-	2,  // 11: kith.v1.Notices.List:output_type -> kith.v1.ActivityResponse
-	4,  // 12: kith.v1.Notices.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
-	6,  // 13: kith.v1.Notices.Notify:output_type -> kith.v1.NotifyOfPostResponse
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	17, // 0: kith.v1.ActivityResponse.notices:type_name -> kith.v1.PostNotice
+	1,  // 1: kith.v1.NotifyOfPostRequest.why:type_name -> kith.v1.PostNotice.Why
+	15, // 2: kith.v1.ListPersonNoticesResponse.notices:type_name -> kith.v1.PersonNotice
+	0,  // 3: kith.v1.NotifyOfFollowerRequest.kind:type_name -> kith.v1.PersonNotice.Kind
+	0,  // 4: kith.v1.PersonNoticesChanged.added:type_name -> kith.v1.PersonNotice.Kind
+	0,  // 5: kith.v1.PersonNotice.kind:type_name -> kith.v1.PersonNotice.Kind
+	17, // 6: kith.v1.ActivityChanged.notice:type_name -> kith.v1.PostNotice
+	1,  // 7: kith.v1.PostNotice.why:type_name -> kith.v1.PostNotice.Why
+	19, // 8: kith.v1.PostNotice.causes:type_name -> kith.v1.PostNotice.Cause
+	20, // 9: kith.v1.UnseenAlerts.alerts:type_name -> kith.v1.UnseenAlerts.Alert
+	1,  // 10: kith.v1.PostNotice.Cause.why:type_name -> kith.v1.PostNotice.Why
+	1,  // 11: kith.v1.UnseenAlerts.Alert.why:type_name -> kith.v1.PostNotice.Why
+	2,  // 12: kith.v1.Notices.List:input_type -> kith.v1.ActivityRequest
+	4,  // 13: kith.v1.Notices.MarkSeen:input_type -> kith.v1.MarkActivitySeenRequest
+	8,  // 14: kith.v1.Notices.ListPeople:input_type -> kith.v1.ListPersonNoticesRequest
+	10, // 15: kith.v1.Notices.MarkPeopleSeen:input_type -> kith.v1.MarkPersonNoticesSeenRequest
+	12, // 16: kith.v1.Notices.NotifyOfFollower:input_type -> kith.v1.NotifyOfFollowerRequest
+	6,  // 17: kith.v1.Notices.Notify:input_type -> kith.v1.NotifyOfPostRequest
+	3,  // 18: kith.v1.Notices.List:output_type -> kith.v1.ActivityResponse
+	5,  // 19: kith.v1.Notices.MarkSeen:output_type -> kith.v1.MarkActivitySeenResponse
+	9,  // 20: kith.v1.Notices.ListPeople:output_type -> kith.v1.ListPersonNoticesResponse
+	11, // 21: kith.v1.Notices.MarkPeopleSeen:output_type -> kith.v1.MarkPersonNoticesSeenResponse
+	13, // 22: kith.v1.Notices.NotifyOfFollower:output_type -> kith.v1.NotifyOfFollowerResponse
+	7,  // 23: kith.v1.Notices.Notify:output_type -> kith.v1.NotifyOfPostResponse
+	18, // [18:24] is the sub-list for method output_type
+	12, // [12:18] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_notices_notices_proto_init() }
@@ -934,8 +1436,8 @@ func file_actors_feature_notices_notices_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_notices_notices_proto_rawDesc), len(file_actors_feature_notices_notices_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   11,
+			NumEnums:      2,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -59,6 +59,82 @@ func (m *NotifyOfPostResponse) CloneVT() *NotifyOfPostResponse {
 	return ProtoClone(m).(*NotifyOfPostResponse)
 }
 
+func (m *ListPersonNoticesRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListPersonNoticesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListPersonNoticesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListPersonNoticesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListPersonNoticesRequest) CloneVT() *ListPersonNoticesRequest {
+	return ProtoClone(m).(*ListPersonNoticesRequest)
+}
+
+func (m *ListPersonNoticesResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListPersonNoticesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListPersonNoticesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListPersonNoticesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListPersonNoticesResponse) CloneVT() *ListPersonNoticesResponse {
+	return ProtoClone(m).(*ListPersonNoticesResponse)
+}
+
+func (m *MarkPersonNoticesSeenRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MarkPersonNoticesSeenRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MarkPersonNoticesSeenRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MarkPersonNoticesSeenRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MarkPersonNoticesSeenRequest) CloneVT() *MarkPersonNoticesSeenRequest {
+	return ProtoClone(m).(*MarkPersonNoticesSeenRequest)
+}
+
+func (m *MarkPersonNoticesSeenResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MarkPersonNoticesSeenResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MarkPersonNoticesSeenResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MarkPersonNoticesSeenResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MarkPersonNoticesSeenResponse) CloneVT() *MarkPersonNoticesSeenResponse {
+	return ProtoClone(m).(*MarkPersonNoticesSeenResponse)
+}
+
+func (m *NotifyOfFollowerRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyOfFollowerRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyOfFollowerRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NotifyOfFollowerRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyOfFollowerRequest) CloneVT() *NotifyOfFollowerRequest {
+	return ProtoClone(m).(*NotifyOfFollowerRequest)
+}
+
+func (m *NotifyOfFollowerResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *NotifyOfFollowerResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *NotifyOfFollowerResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *NotifyOfFollowerResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *NotifyOfFollowerResponse) CloneVT() *NotifyOfFollowerResponse {
+	return ProtoClone(m).(*NotifyOfFollowerResponse)
+}
+
+func (m *PersonNoticesChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *PersonNoticesChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *PersonNoticesChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *PersonNoticesChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *PersonNoticesChanged) CloneVT() *PersonNoticesChanged {
+	return ProtoClone(m).(*PersonNoticesChanged)
+}
+
+func (m *PersonNotice) SizeVT() int                                  { return ProtoSize(m) }
+func (m *PersonNotice) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *PersonNotice) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *PersonNotice) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *PersonNotice) CloneVT() *PersonNotice                       { return ProtoClone(m).(*PersonNotice) }
+
 func (m *ActivityChanged) SizeVT() int                { return ProtoSize(m) }
 func (m *ActivityChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ActivityChanged) MarshalToSizedBufferVT(b []byte) (int, error) {

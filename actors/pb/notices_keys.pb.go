@@ -3,6 +3,32 @@
 
 package pb
 
+// PersonNoticeKey is the key of a row of PersonNotice.
+type PersonNoticeKey struct {
+	Kind uint32
+	User uint64
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (PersonNoticeKey) Row() *PersonNotice { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k PersonNoticeKey) AppendTo(b Key) Key {
+	return b.U32(k.Kind).U64(k.User)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (PersonNoticeKey) TakeFrom(b Key) (k PersonNoticeKey, rest Key) {
+	k.Kind, b = b.TakeU32()
+	k.User, b = b.TakeU64()
+	return k, b
+}
+
+// PersonNoticeByKind returns the prefix of all keys that start with the given values.
+func PersonNoticeByKind(kind uint32) Prefix[PersonNoticeKey] {
+	return Prefix[PersonNoticeKey](Key(nil).U32(kind))
+}
+
 // PostNoticeKey is the key of a row of PostNotice.
 type PostNoticeKey struct {
 	Conversation uint64

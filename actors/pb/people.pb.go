@@ -175,7 +175,8 @@ func (x *GetPeopleResponse) GetPeople() []*PersonItem {
 }
 
 // PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
-// to callers who may message the user. Other fields are empty if they are unset or hidden from the caller.
+// to callers who may message the user. With `public_usernames`, an adult's username is visible to everyone.
+// Other fields are empty if they are unset or hidden from the caller.
 type PersonItem struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	UserId      string                 `protobuf:"bytes,3,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1259,10 +1260,10 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
 	"\aper_day\x18\x02 \x01(\rR\x06perDay\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\rR\x05count\"\x14\n" +
-	"\x12SpendQuotaResponse\"\xde\x01\n" +
+	"\x12SpendQuotaResponse\"\xda\x01\n" +
 	"\n" +
 	"DailyQuota\x12!\n" +
-	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xac\x01\x9a\xb5\x18\xa7\x01\b\xb0\x04\x1auto limit how many people you invite or unblock, how many messages you forward, and how many invitation alerts you get0\x01@\x01J\x01\n" +
+	"\fcounts_until\x18\x01 \x01(\x03R\vcountsUntil:\xa8\x01\x9a\xb5\x18\xa3\x01\b\xb0\x04\x1aqto limit how many people you invite or unblock, how many messages you forward, and how many notifications you get0\x01@\x01J\x01\n" +
 	"R\x04nameX\x01b\x0erequest_windowr\fcounts_until*a\n" +
 	"\aRoughly\x12\x17\n" +
 	"\x13ROUGHLY_UNSPECIFIED\x10\x00\x12\f\n" +

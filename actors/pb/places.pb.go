@@ -509,12 +509,14 @@ type Place struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Type           Conversation_Type      `protobuf:"varint,2,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Members        uint32                 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
-	Latitude       float64                `protobuf:"fixed64,5,opt,name=latitude,proto3" json:"latitude,omitempty"`
-	Longitude      float64                `protobuf:"fixed64,6,opt,name=longitude,proto3" json:"longitude,omitempty"`
-	Until          int64                  `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"` // When the place expires, in Unix milliseconds. Zero means never.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo         string  `protobuf:"bytes,40,opt,name=photo,proto3" json:"photo,omitempty"`
+	Members       uint32  `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
+	Latitude      float64 `protobuf:"fixed64,5,opt,name=latitude,proto3" json:"latitude,omitempty"`
+	Longitude     float64 `protobuf:"fixed64,6,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	Until         int64   `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"` // When the place expires, in Unix milliseconds. Zero means never.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Place) Reset() {
@@ -564,6 +566,13 @@ func (x *Place) GetType() Conversation_Type {
 func (x *Place) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *Place) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -1090,11 +1099,12 @@ const file_actors_feature_places_places_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x12\n" +
 	"\x10OwnPlacesRequest\">\n" +
 	"\x11OwnPlacesResponse\x12)\n" +
-	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\"\xde\x01\n" +
+	"\x10conversation_ids\x18\x01 \x03(\x04R\x0fconversationIds\"\xf4\x01\n" +
 	"\x05Place\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18( \x01(\tR\x05photo\x12\x18\n" +
 	"\amembers\x18\x04 \x01(\rR\amembers\x12\x1a\n" +
 	"\blatitude\x18\x05 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x06 \x01(\x01R\tlongitude\x12\x14\n" +

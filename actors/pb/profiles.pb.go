@@ -377,11 +377,13 @@ func (x *FindNameRequest) GetUsername() string {
 	return ""
 }
 
+// FindNameResponse has exactly one field set.
 type FindNameResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // The ID of a public group or channel. Groups.Get returns its details.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FindNameResponse) Reset() {
@@ -421,6 +423,197 @@ func (x *FindNameResponse) GetUserId() string {
 	return ""
 }
 
+func (x *FindNameResponse) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type CheckChatNameRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Username       string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CheckChatNameRequest) Reset() {
+	*x = CheckChatNameRequest{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckChatNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckChatNameRequest) ProtoMessage() {}
+
+func (x *CheckChatNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckChatNameRequest.ProtoReflect.Descriptor instead.
+func (*CheckChatNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CheckChatNameRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *CheckChatNameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type CheckChatNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckChatNameResponse) Reset() {
+	*x = CheckChatNameResponse{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckChatNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckChatNameResponse) ProtoMessage() {}
+
+func (x *CheckChatNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckChatNameResponse.ProtoReflect.Descriptor instead.
+func (*CheckChatNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
+}
+
+type ClaimChatNameRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Username       string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Release        bool                   `protobuf:"varint,3,opt,name=release,proto3" json:"release,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ClaimChatNameRequest) Reset() {
+	*x = ClaimChatNameRequest{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimChatNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimChatNameRequest) ProtoMessage() {}
+
+func (x *ClaimChatNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimChatNameRequest.ProtoReflect.Descriptor instead.
+func (*ClaimChatNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ClaimChatNameRequest) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *ClaimChatNameRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+func (x *ClaimChatNameRequest) GetRelease() bool {
+	if x != nil {
+		return x.Release
+	}
+	return false
+}
+
+type ClaimChatNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimChatNameResponse) Reset() {
+	*x = ClaimChatNameResponse{}
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimChatNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimChatNameResponse) ProtoMessage() {}
+
+func (x *ClaimChatNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimChatNameResponse.ProtoReflect.Descriptor instead.
+func (*ClaimChatNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+}
+
 type SignUpByNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Username      string                 `protobuf:"bytes,1,opt,name=username,proto3" json:"username,omitempty"`
@@ -431,7 +624,7 @@ type SignUpByNameRequest struct {
 
 func (x *SignUpByNameRequest) Reset() {
 	*x = SignUpByNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +636,7 @@ func (x *SignUpByNameRequest) String() string {
 func (*SignUpByNameRequest) ProtoMessage() {}
 
 func (x *SignUpByNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[8]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +649,7 @@ func (x *SignUpByNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignUpByNameRequest.ProtoReflect.Descriptor instead.
 func (*SignUpByNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SignUpByNameRequest) GetUsername() string {
@@ -481,7 +674,7 @@ type SignUpByNameResponse struct {
 
 func (x *SignUpByNameResponse) Reset() {
 	*x = SignUpByNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +686,7 @@ func (x *SignUpByNameResponse) String() string {
 func (*SignUpByNameResponse) ProtoMessage() {}
 
 func (x *SignUpByNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[9]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +699,7 @@ func (x *SignUpByNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignUpByNameResponse.ProtoReflect.Descriptor instead.
 func (*SignUpByNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{9}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
 }
 
 type NameClaimedRequest struct {
@@ -518,7 +711,7 @@ type NameClaimedRequest struct {
 
 func (x *NameClaimedRequest) Reset() {
 	*x = NameClaimedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +723,7 @@ func (x *NameClaimedRequest) String() string {
 func (*NameClaimedRequest) ProtoMessage() {}
 
 func (x *NameClaimedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[10]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +736,7 @@ func (x *NameClaimedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameClaimedRequest.ProtoReflect.Descriptor instead.
 func (*NameClaimedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *NameClaimedRequest) GetUsername() string {
@@ -561,7 +754,7 @@ type NameClaimedResponse struct {
 
 func (x *NameClaimedResponse) Reset() {
 	*x = NameClaimedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -573,7 +766,7 @@ func (x *NameClaimedResponse) String() string {
 func (*NameClaimedResponse) ProtoMessage() {}
 
 func (x *NameClaimedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[11]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -586,7 +779,7 @@ func (x *NameClaimedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameClaimedResponse.ProtoReflect.Descriptor instead.
 func (*NameClaimedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
 }
 
 type ReplaceNameRequest struct {
@@ -598,7 +791,7 @@ type ReplaceNameRequest struct {
 
 func (x *ReplaceNameRequest) Reset() {
 	*x = ReplaceNameRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +803,7 @@ func (x *ReplaceNameRequest) String() string {
 func (*ReplaceNameRequest) ProtoMessage() {}
 
 func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[12]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +816,7 @@ func (x *ReplaceNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceNameRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{12}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReplaceNameRequest) GetUsername() string {
@@ -641,7 +834,7 @@ type ReplaceNameResponse struct {
 
 func (x *ReplaceNameResponse) Reset() {
 	*x = ReplaceNameResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -653,7 +846,7 @@ func (x *ReplaceNameResponse) String() string {
 func (*ReplaceNameResponse) ProtoMessage() {}
 
 func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[13]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -666,7 +859,7 @@ func (x *ReplaceNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNameResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceNameResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{17}
 }
 
 type NameDroppedRequest struct {
@@ -679,7 +872,7 @@ type NameDroppedRequest struct {
 
 func (x *NameDroppedRequest) Reset() {
 	*x = NameDroppedRequest{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -691,7 +884,7 @@ func (x *NameDroppedRequest) String() string {
 func (*NameDroppedRequest) ProtoMessage() {}
 
 func (x *NameDroppedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[14]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -704,7 +897,7 @@ func (x *NameDroppedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameDroppedRequest.ProtoReflect.Descriptor instead.
 func (*NameDroppedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *NameDroppedRequest) GetUsername() string {
@@ -729,7 +922,7 @@ type NameDroppedResponse struct {
 
 func (x *NameDroppedResponse) Reset() {
 	*x = NameDroppedResponse{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +934,7 @@ func (x *NameDroppedResponse) String() string {
 func (*NameDroppedResponse) ProtoMessage() {}
 
 func (x *NameDroppedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[15]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +947,7 @@ func (x *NameDroppedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameDroppedResponse.ProtoReflect.Descriptor instead.
 func (*NameDroppedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{19}
 }
 
 // ProfileChanged is sent to a user's devices when their profile or username changes. Refetch the profile
@@ -767,7 +960,7 @@ type ProfileChanged struct {
 
 func (x *ProfileChanged) Reset() {
 	*x = ProfileChanged{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +972,7 @@ func (x *ProfileChanged) String() string {
 func (*ProfileChanged) ProtoMessage() {}
 
 func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[16]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +985,7 @@ func (x *ProfileChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProfileChanged.ProtoReflect.Descriptor instead.
 func (*ProfileChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{20}
 }
 
 // A Profile holds the details that a user has entered about themselves.
@@ -811,7 +1004,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +1016,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[17]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +1029,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Profile) GetFirstName() string {
@@ -888,19 +1081,20 @@ func (x *Profile) GetPhoneNumber() string {
 	return ""
 }
 
-// A NameOwner is the user who owns a username.
+// A NameOwner is the user or public chat that owns a username.
 type NameOwner struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"` // For a released username, when the reservation ends, in Unix milliseconds; otherwise zero.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	UserId         string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	At             int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                                               // Unix milliseconds.
+	Until          int64                  `protobuf:"varint,3,opt,name=until,proto3" json:"until,omitempty"`                                         // For a released username, when the reservation ends, in Unix milliseconds; otherwise zero.
+	ConversationId uint64                 `protobuf:"varint,4,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Set instead of user_id for a public chat.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NameOwner) Reset() {
 	*x = NameOwner{}
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1106,7 @@ func (x *NameOwner) String() string {
 func (*NameOwner) ProtoMessage() {}
 
 func (x *NameOwner) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[18]
+	mi := &file_actors_feature_profiles_profiles_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1119,7 @@ func (x *NameOwner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NameOwner.ProtoReflect.Descriptor instead.
 func (*NameOwner) Descriptor() ([]byte, []int) {
-	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_profiles_profiles_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NameOwner) GetUserId() string {
@@ -945,6 +1139,13 @@ func (x *NameOwner) GetAt() int64 {
 func (x *NameOwner) GetUntil() int64 {
 	if x != nil {
 		return x.Until
+	}
+	return 0
+}
+
+func (x *NameOwner) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
 	}
 	return 0
 }
@@ -983,9 +1184,19 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x12\n" +
 	"\x10DropNameResponse\"-\n" +
 	"\x0fFindNameRequest\x12\x1a\n" +
-	"\busername\x18\x01 \x01(\tR\busername\"+\n" +
+	"\busername\x18\x01 \x01(\tR\busername\"T\n" +
 	"\x10FindNameResponse\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"h\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"[\n" +
+	"\x14CheckChatNameRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\"\x17\n" +
+	"\x15CheckChatNameResponse\"u\n" +
+	"\x14ClaimChatNameRequest\x12\x1a\n" +
+	"\busername\x18\x01 \x01(\tR\busername\x12'\n" +
+	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x18\n" +
+	"\arelease\x18\x03 \x01(\bR\arelease\"\x17\n" +
+	"\x15ClaimChatNameResponse\"h\n" +
 	"\x13SignUpByNameRequest\x12 \n" +
 	"\busername\x18\x01 \x01(\tB\x04\xb8\xb5\x18\x01R\busername\x12/\n" +
 	"\bpassword\x18\x02 \x01(\v2\x13.kith.v1.CredentialR\bpassword\"\x16\n" +
@@ -1009,18 +1220,22 @@ const file_actors_feature_profiles_profiles_proto_rawDesc = "" +
 	"\x06avatar\x18\x04 \x01(\tR\x06avatar\x12\x1a\n" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x16\n" +
 	"\x06gender\x18\x06 \x01(\tR\x06gender\x12!\n" +
-	"\fphone_number\x18\t \x01(\tR\vphoneNumber:<\x9a\xb5\x188\b\x80\x01\x1a$to show your profile to other people*\aprofile0\x01@\x01X\x01\"\x96\x01\n" +
+	"\fphone_number\x18\t \x01(\tR\vphoneNumber:<\x9a\xb5\x188\b\x80\x01\x1a$to show your profile to other people*\aprofile0\x01@\x01X\x01\"\xc5\x01\n" +
 	"\tNameOwner\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until:J\x9a\xb5\x18F\b\x81\x01\x1a\"to let people find you by username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xdb\x05\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\x12-\n" +
+	"\x0fconversation_id\x18\x04 \x01(\x04B\x04\xb0\xb5\x18\x01R\x0econversationId:J\x9a\xb5\x18F\b\x81\x01\x1a\"to let people find you by username*\aprofile0\x01@\x01X\x01j\auser_idr\x05until2\xa0\a\n" +
 	"\bProfiles\x12S\n" +
 	"\x06Change\x12\x1d.kith.v1.ChangeProfileRequest\x1a\x1e.kith.v1.ChangeProfileResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x03\x12c\n" +
 	"\tClaimName\x12\x19.kith.v1.ClaimNameRequest\x1a\x1a.kith.v1.ClaimNameResponse\"\x1f\x8a\xb5\x18\x1b\b\x04\x12\busername@\x01x\x03\x9a\x01\busername\x12W\n" +
 	"\bDropName\x12\x18.kith.v1.DropNameRequest\x1a\x19.kith.v1.DropNameResponse\"\x16\x8a\xb5\x18\x12\b\x04\x12\busername0\x01@\x01x\x03\x12]\n" +
 	"\x04Find\x12\x18.kith.v1.FindNameRequest\x1a\x19.kith.v1.FindNameResponse\" \x8a\xb5\x18\x19\b\x04\x12\busername@\x01\x9a\x01\busername\x90\x02\x01\x12[\n" +
-	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12T\n" +
+	"\x06SignUp\x12\x1c.kith.v1.SignUpByNameRequest\x1a\x1d.kith.v1.SignUpByNameResponse\"\x14\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x12g\n" +
+	"\rCheckChatName\x12\x1d.kith.v1.CheckChatNameRequest\x1a\x1e.kith.v1.CheckChatNameResponse\"\x17\x8a\xb5\x18\x10\b\x04\x12\busername(\x01@\x01\x90\x02\x01\x12Z\n" +
+	"\rClaimChatName\x12\x1d.kith.v1.ClaimChatNameRequest\x1a\x1e.kith.v1.ClaimChatNameResponse\"\n" +
+	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12T\n" +
 	"\vNameClaimed\x12\x1b.kith.v1.NameClaimedRequest\x1a\x1c.kith.v1.NameClaimedResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
 	"\vReplaceName\x12\x1b.kith.v1.ReplaceNameRequest\x1a\x1c.kith.v1.ReplaceNameResponse\"\n" +
@@ -1040,7 +1255,7 @@ func file_actors_feature_profiles_profiles_proto_rawDescGZIP() []byte {
 	return file_actors_feature_profiles_profiles_proto_rawDescData
 }
 
-var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_actors_feature_profiles_profiles_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*ChangeProfileRequest)(nil),  // 0: kith.v1.ChangeProfileRequest
 	(*ChangeProfileResponse)(nil), // 1: kith.v1.ChangeProfileResponse
@@ -1050,39 +1265,47 @@ var file_actors_feature_profiles_profiles_proto_goTypes = []any{
 	(*DropNameResponse)(nil),      // 5: kith.v1.DropNameResponse
 	(*FindNameRequest)(nil),       // 6: kith.v1.FindNameRequest
 	(*FindNameResponse)(nil),      // 7: kith.v1.FindNameResponse
-	(*SignUpByNameRequest)(nil),   // 8: kith.v1.SignUpByNameRequest
-	(*SignUpByNameResponse)(nil),  // 9: kith.v1.SignUpByNameResponse
-	(*NameClaimedRequest)(nil),    // 10: kith.v1.NameClaimedRequest
-	(*NameClaimedResponse)(nil),   // 11: kith.v1.NameClaimedResponse
-	(*ReplaceNameRequest)(nil),    // 12: kith.v1.ReplaceNameRequest
-	(*ReplaceNameResponse)(nil),   // 13: kith.v1.ReplaceNameResponse
-	(*NameDroppedRequest)(nil),    // 14: kith.v1.NameDroppedRequest
-	(*NameDroppedResponse)(nil),   // 15: kith.v1.NameDroppedResponse
-	(*ProfileChanged)(nil),        // 16: kith.v1.ProfileChanged
-	(*Profile)(nil),               // 17: kith.v1.Profile
-	(*NameOwner)(nil),             // 18: kith.v1.NameOwner
-	(*Credential)(nil),            // 19: kith.v1.Credential
+	(*CheckChatNameRequest)(nil),  // 8: kith.v1.CheckChatNameRequest
+	(*CheckChatNameResponse)(nil), // 9: kith.v1.CheckChatNameResponse
+	(*ClaimChatNameRequest)(nil),  // 10: kith.v1.ClaimChatNameRequest
+	(*ClaimChatNameResponse)(nil), // 11: kith.v1.ClaimChatNameResponse
+	(*SignUpByNameRequest)(nil),   // 12: kith.v1.SignUpByNameRequest
+	(*SignUpByNameResponse)(nil),  // 13: kith.v1.SignUpByNameResponse
+	(*NameClaimedRequest)(nil),    // 14: kith.v1.NameClaimedRequest
+	(*NameClaimedResponse)(nil),   // 15: kith.v1.NameClaimedResponse
+	(*ReplaceNameRequest)(nil),    // 16: kith.v1.ReplaceNameRequest
+	(*ReplaceNameResponse)(nil),   // 17: kith.v1.ReplaceNameResponse
+	(*NameDroppedRequest)(nil),    // 18: kith.v1.NameDroppedRequest
+	(*NameDroppedResponse)(nil),   // 19: kith.v1.NameDroppedResponse
+	(*ProfileChanged)(nil),        // 20: kith.v1.ProfileChanged
+	(*Profile)(nil),               // 21: kith.v1.Profile
+	(*NameOwner)(nil),             // 22: kith.v1.NameOwner
+	(*Credential)(nil),            // 23: kith.v1.Credential
 }
 var file_actors_feature_profiles_profiles_proto_depIdxs = []int32{
-	19, // 0: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
+	23, // 0: kith.v1.SignUpByNameRequest.password:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Profiles.Change:input_type -> kith.v1.ChangeProfileRequest
 	2,  // 2: kith.v1.Profiles.ClaimName:input_type -> kith.v1.ClaimNameRequest
 	4,  // 3: kith.v1.Profiles.DropName:input_type -> kith.v1.DropNameRequest
 	6,  // 4: kith.v1.Profiles.Find:input_type -> kith.v1.FindNameRequest
-	8,  // 5: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
-	10, // 6: kith.v1.Profiles.NameClaimed:input_type -> kith.v1.NameClaimedRequest
-	12, // 7: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
-	14, // 8: kith.v1.Profiles.NameDropped:input_type -> kith.v1.NameDroppedRequest
-	1,  // 9: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
-	3,  // 10: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
-	5,  // 11: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
-	7,  // 12: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
-	9,  // 13: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
-	11, // 14: kith.v1.Profiles.NameClaimed:output_type -> kith.v1.NameClaimedResponse
-	13, // 15: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
-	15, // 16: kith.v1.Profiles.NameDropped:output_type -> kith.v1.NameDroppedResponse
-	9,  // [9:17] is the sub-list for method output_type
-	1,  // [1:9] is the sub-list for method input_type
+	12, // 5: kith.v1.Profiles.SignUp:input_type -> kith.v1.SignUpByNameRequest
+	8,  // 6: kith.v1.Profiles.CheckChatName:input_type -> kith.v1.CheckChatNameRequest
+	10, // 7: kith.v1.Profiles.ClaimChatName:input_type -> kith.v1.ClaimChatNameRequest
+	14, // 8: kith.v1.Profiles.NameClaimed:input_type -> kith.v1.NameClaimedRequest
+	16, // 9: kith.v1.Profiles.ReplaceName:input_type -> kith.v1.ReplaceNameRequest
+	18, // 10: kith.v1.Profiles.NameDropped:input_type -> kith.v1.NameDroppedRequest
+	1,  // 11: kith.v1.Profiles.Change:output_type -> kith.v1.ChangeProfileResponse
+	3,  // 12: kith.v1.Profiles.ClaimName:output_type -> kith.v1.ClaimNameResponse
+	5,  // 13: kith.v1.Profiles.DropName:output_type -> kith.v1.DropNameResponse
+	7,  // 14: kith.v1.Profiles.Find:output_type -> kith.v1.FindNameResponse
+	13, // 15: kith.v1.Profiles.SignUp:output_type -> kith.v1.SignUpByNameResponse
+	9,  // 16: kith.v1.Profiles.CheckChatName:output_type -> kith.v1.CheckChatNameResponse
+	11, // 17: kith.v1.Profiles.ClaimChatName:output_type -> kith.v1.ClaimChatNameResponse
+	15, // 18: kith.v1.Profiles.NameClaimed:output_type -> kith.v1.NameClaimedResponse
+	17, // 19: kith.v1.Profiles.ReplaceName:output_type -> kith.v1.ReplaceNameResponse
+	19, // 20: kith.v1.Profiles.NameDropped:output_type -> kith.v1.NameDroppedResponse
+	11, // [11:21] is the sub-list for method output_type
+	1,  // [1:11] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name
 	1,  // [1:1] is the sub-list for extension extendee
 	0,  // [0:1] is the sub-list for field type_name
@@ -1102,7 +1325,7 @@ func file_actors_feature_profiles_profiles_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_profiles_profiles_proto_rawDesc), len(file_actors_feature_profiles_profiles_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -71,6 +71,46 @@ func (m *FindNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *FindNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *FindNameResponse) CloneVT() *FindNameResponse { return ProtoClone(m).(*FindNameResponse) }
 
+func (m *CheckChatNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckChatNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckChatNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckChatNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckChatNameRequest) CloneVT() *CheckChatNameRequest {
+	return ProtoClone(m).(*CheckChatNameRequest)
+}
+
+func (m *CheckChatNameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckChatNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckChatNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckChatNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckChatNameResponse) CloneVT() *CheckChatNameResponse {
+	return ProtoClone(m).(*CheckChatNameResponse)
+}
+
+func (m *ClaimChatNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimChatNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimChatNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ClaimChatNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimChatNameRequest) CloneVT() *ClaimChatNameRequest {
+	return ProtoClone(m).(*ClaimChatNameRequest)
+}
+
+func (m *ClaimChatNameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ClaimChatNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ClaimChatNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ClaimChatNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ClaimChatNameResponse) CloneVT() *ClaimChatNameResponse {
+	return ProtoClone(m).(*ClaimChatNameResponse)
+}
+
 func (m *SignUpByNameRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *SignUpByNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *SignUpByNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

@@ -268,19 +268,21 @@ type PushNotification struct {
 	//   - "c:<conversation_id>" for messages, followed by more numbers for an item in Notices.List
 	//   - "r:<conversation_id>:<seq>" for a reminder
 	//   - "i" for all invitations
+	//   - "p:<kind>" for the newest item of a kind in Notices.ListPeople, such as "p:friend-request"
 	//   - "s:<kind>" for a security alert
 	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
-	// Omitted for invitations and security alerts.
+	// Omitted for invitations, notices about people and security alerts.
 	ConversationId uint64 `protobuf:"varint,3,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // The seq of the message. Zero for an activity notice.
+	Seq            uint64 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`   // The seq of the message or PersonNotice. Zero for an activity notice.
 	Post           uint64 `protobuf:"varint,5,opt,name=post,proto3" json:"post,omitempty"` // For an activity notice, the seq of the post. Zero if the notice is about the whole tribe.
 	// The group's name, or the sender's name as saved by the recipient. If empty, show the app's name.
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
 	// The text to display, in the recipient's language. For "retract", it is a replacement text for
 	// platforms that cannot remove a notification, and is empty if the message was read.
 	Body          string `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`   // The number of unread messages in unmuted chats, as in UnreadTotals.
-	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"` // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
+	Badge         uint64 `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                 // The number of unread messages in unmuted chats, as in UnreadTotals.
+	Silent        bool   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`               // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
+	UserId        string `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -376,6 +378,13 @@ func (x *PushNotification) GetSilent() bool {
 		return x.Silent
 	}
 	return false
+}
+
+func (x *PushNotification) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
 }
 
 // A PushAddress is the destination of a device's notifications.
@@ -2673,10 +2682,11 @@ type PushSettings struct {
 	MuteMentions bool                 `protobuf:"varint,4,opt,name=mute_mentions,json=muteMentions,proto3" json:"mute_mentions,omitempty"` // If true, mentions in muted chats are not pushed either.
 	// The start of quiet hours, in minutes after midnight (0 to 1,439). Notifications are suppressed until
 	// `quiet_until`, which may fall on the next day. Equal values disable quiet hours.
-	QuietFrom     uint32 `protobuf:"varint,5,opt,name=quiet_from,json=quietFrom,proto3" json:"quiet_from,omitempty"`
-	QuietUntil    uint32 `protobuf:"varint,6,opt,name=quiet_until,json=quietUntil,proto3" json:"quiet_until,omitempty"`
-	TimeZone      string `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC.
-	Language      string `protobuf:"bytes,8,opt,name=language,proto3" json:"language,omitempty"`                 // The language of phrases such as "New message": "en" (default), "ru" or "zh".
+	QuietFrom     uint32              `protobuf:"varint,5,opt,name=quiet_from,json=quietFrom,proto3" json:"quiet_from,omitempty"`
+	QuietUntil    uint32              `protobuf:"varint,6,opt,name=quiet_until,json=quietUntil,proto3" json:"quiet_until,omitempty"`
+	TimeZone      string              `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`                                                 // The IANA time zone for quiet hours, such as "Europe/Berlin". The default is UTC.
+	Language      string              `protobuf:"bytes,8,opt,name=language,proto3" json:"language,omitempty"`                                                                 // The language of phrases such as "New message": "en" (default), "ru" or "zh".
+	MutedPeople   []PersonNotice_Kind `protobuf:"varint,9,rep,packed,name=muted_people,json=mutedPeople,proto3,enum=kith.v1.PersonNotice_Kind" json:"muted_people,omitempty"` // The kinds of notices about people that are not pushed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2765,6 +2775,13 @@ func (x *PushSettings) GetLanguage() string {
 		return x.Language
 	}
 	return ""
+}
+
+func (x *PushSettings) GetMutedPeople() []PersonNotice_Kind {
+	if x != nil {
+		return x.MutedPeople
+	}
+	return nil
 }
 
 // A PushToken stores one device's push address. The `holder` in its key is the entity that stores the
@@ -3111,6 +3128,7 @@ type PushNotice struct {
 	Reminder       bool                     `protobuf:"varint,13,opt,name=reminder,proto3" json:"reminder,omitempty"`                                 // Whether this is a reminder, in which case `post` is the seq of its message.
 	Preview        PushSettings_Preview     `protobuf:"varint,15,opt,name=preview,proto3,enum=kith.v1.PushSettings_Preview" json:"preview,omitempty"` // The preview level of the notification that was delivered or attempted.
 	Alert          PushNotice_SecurityAlert `protobuf:"varint,16,opt,name=alert,proto3,enum=kith.v1.PushNotice_SecurityAlert" json:"alert,omitempty"`
+	Person         PersonNotice_Kind        `protobuf:"varint,17,opt,name=person,proto3,enum=kith.v1.PersonNotice_Kind" json:"person,omitempty"` // If set, the seqs are those of the person notices of this kind.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3257,6 +3275,13 @@ func (x *PushNotice) GetAlert() PushNotice_SecurityAlert {
 	return PushNotice_SECURITY_ALERT_UNSPECIFIED
 }
 
+func (x *PushNotice) GetPerson() PersonNotice_Kind {
+	if x != nil {
+		return x.Person
+	}
+	return PersonNotice_KIND_UNSPECIFIED
+}
+
 // PushRetracted lists the members mentioned by recently deleted or edited messages in a large
 // conversation, so that their notifications can be retracted.
 type PushRetracted struct {
@@ -3321,6 +3346,7 @@ type PushPeekResponse_Message struct {
 	Edited        uint64                 `protobuf:"varint,6,opt,name=edited,proto3" json:"edited,omitempty"`                           // As in MessageSent.
 	Asker         string                 `protobuf:"bytes,7,opt,name=asker,proto3" json:"asker,omitempty"`                              // The user who asked the assistant or, for an unsigned message, who added the caller.
 	TtlSeconds    uint32                 `protobuf:"varint,8,opt,name=ttl_seconds,json=ttlSeconds,proto3" json:"ttl_seconds,omitempty"` // As in ComposePushResponse.
+	Silent        bool                   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                           // As in MessageSent.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3411,11 +3437,18 @@ func (x *PushPeekResponse_Message) GetTtlSeconds() uint32 {
 	return 0
 }
 
+func (x *PushPeekResponse_Message) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 var File_actors_feature_push_push_proto protoreflect.FileDescriptor
 
 const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
-	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a\x17actors/pb/options.proto\"\xdf\x01\n" +
+	"\x1eactors/feature/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/notices/notices.proto\x1a\x17actors/pb/options.proto\"\xf8\x01\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3425,7 +3458,9 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x05title\x18\x06 \x01(\tR\x05title\x12\x12\n" +
 	"\x04body\x18\a \x01(\tR\x04body\x12\x14\n" +
 	"\x05badge\x18\b \x01(\x04R\x05badge\x12\x16\n" +
-	"\x06silent\x18\t \x01(\bR\x06silent\"\xde\x01\n" +
+	"\x06silent\x18\t \x01(\bR\x06silent\x12\x17\n" +
+	"\auser_id\x18\n" +
+	" \x01(\tR\x06userId\"\xde\x01\n" +
 	"\vPushAddress\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x16\n" +
@@ -3561,7 +3596,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xbf\x04\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xd7\x04\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -3574,7 +3609,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x06edited\x18\b \x03(\v2!.kith.v1.PushPeekResponse.MessageR\x06edited\x12\x1b\n" +
 	"\tparent_id\x18\n" +
 	" \x01(\x04R\bparentId\x12\x14\n" +
-	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xc2\x01\n" +
+	"\x05owner\x18\v \x01(\tR\x05owner\x1a\xda\x01\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -3584,12 +3619,13 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x06edited\x18\x06 \x01(\x04R\x06edited\x12\x14\n" +
 	"\x05asker\x18\a \x01(\tR\x05asker\x12\x1f\n" +
 	"\vttl_seconds\x18\b \x01(\rR\n" +
-	"ttlSeconds\"\x1a\n" +
+	"ttlSeconds\x12\x16\n" +
+	"\x06silent\x18\t \x01(\bR\x06silent\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +
 	"\aPushDue:\v\x92\xb5\x18\a\b\xa2\x05\x10\x02\x18\x01\"\x1a\n" +
-	"\vPushGivenUp:\v\x92\xb5\x18\a\b\xa5\x06\x10\x02\x18\x01\"\xb4\x03\n" +
+	"\vPushGivenUp:\v\x92\xb5\x18\a\b\xa5\x06\x10\x02\x18\x01\"\xf3\x03\n" +
 	"\fPushSettings\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12;\n" +
 	"\vmuted_types\x18\x02 \x03(\x0e2\x1a.kith.v1.Conversation.TypeR\n" +
@@ -3601,7 +3637,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\vquiet_until\x18\x06 \x01(\rR\n" +
 	"quietUntil\x12\x1b\n" +
 	"\ttime_zone\x18\a \x01(\tR\btimeZone\x12\x1a\n" +
-	"\blanguage\x18\b \x01(\tR\blanguage\";\n" +
+	"\blanguage\x18\b \x01(\tR\blanguage\x12=\n" +
+	"\fmuted_people\x18\t \x03(\x0e2\x1a.kith.v1.PersonNotice.KindR\vmutedPeople\";\n" +
 	"\aPreview\x12\x17\n" +
 	"\x13PREVIEW_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -3632,7 +3669,7 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"not_before\x18\x05 \x01(\x03R\tnotBefore\x12\x17\n" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1a\n" +
-	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\x97\x05\n" +
+	"\brefusals\x18\a \x01(\rR\brefusals:o\x9a\xb5\x18k\b\x9d\x03\x1aLto send each notification only once and dismiss it when it no longer applies0\x01@\x01J\x01\bR\x06deviceX\x01r\aends_at\"\xcb\x05\n" +
 	"\n" +
 	"PushNotice\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
@@ -3652,7 +3689,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\fsilent_until\x18\x0e \x01(\x03R\vsilentUntil\x12\x1a\n" +
 	"\breminder\x18\r \x01(\bR\breminder\x127\n" +
 	"\apreview\x18\x0f \x01(\x0e2\x1d.kith.v1.PushSettings.PreviewR\apreview\x127\n" +
-	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\"\xa2\x01\n" +
+	"\x05alert\x18\x10 \x01(\x0e2!.kith.v1.PushNotice.SecurityAlertR\x05alert\x122\n" +
+	"\x06person\x18\x11 \x01(\x0e2\x1a.kith.v1.PersonNotice.KindR\x06person\"\xa2\x01\n" +
 	"\rSecurityAlert\x12\x1e\n" +
 	"\x1aSECURITY_ALERT_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aSIGN_IN\x10\x01\x12\x0f\n" +
@@ -3691,7 +3729,8 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\n" +
 	"ReviewPage\x12\x1c.kith.v1.ReviewPushesRequest\x1a\x1d.kith.v1.ReviewPushesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12_\n" +
 	"\tReachable\x12\x1d.kith.v1.PushReachableRequest\x1a\x1e.kith.v1.PushReachableResponse\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12[\n" +
-	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x04Peek\x12\x18.kith.v1.PushPeekRequest\x1a\x19.kith.v1.PushPeekResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01B\x9f\x01\xaa\xb6\x18\x8a\x01\n" +
+	"\fmuted people\x12 muted notifications about people\x1a;отключённые уведомления о людях\"\x1b已关闭的联系人通知Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_push_push_proto_rawDescOnce sync.Once
@@ -3768,6 +3807,7 @@ var file_actors_feature_push_push_proto_goTypes = []any{
 	(*PushRetracted)(nil),                // 57: kith.v1.PushRetracted
 	(*PushPeekResponse_Message)(nil),     // 58: kith.v1.PushPeekResponse.Message
 	(Conversation_Type)(0),               // 59: kith.v1.Conversation.Type
+	(PersonNotice_Kind)(0),               // 60: kith.v1.PersonNotice.Kind
 }
 var file_actors_feature_push_push_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.PushAddress.provider:type_name -> kith.v1.PushAddress.Provider
@@ -3792,53 +3832,55 @@ var file_actors_feature_push_push_proto_depIdxs = []int32{
 	58, // 19: kith.v1.PushPeekResponse.edited:type_name -> kith.v1.PushPeekResponse.Message
 	59, // 20: kith.v1.PushSettings.muted_types:type_name -> kith.v1.Conversation.Type
 	2,  // 21: kith.v1.PushSettings.preview:type_name -> kith.v1.PushSettings.Preview
-	0,  // 22: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
-	56, // 23: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
-	2,  // 24: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
-	3,  // 25: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
-	6,  // 26: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
-	8,  // 27: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
-	10, // 28: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
-	12, // 29: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
-	14, // 30: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
-	16, // 31: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
-	18, // 32: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
-	20, // 33: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
-	22, // 34: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
-	25, // 35: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
-	27, // 36: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
-	30, // 37: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
-	32, // 38: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
-	34, // 39: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
-	40, // 40: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
-	36, // 41: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
-	38, // 42: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
-	42, // 43: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
-	44, // 44: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
-	7,  // 45: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
-	9,  // 46: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
-	11, // 47: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
-	13, // 48: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
-	15, // 49: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
-	17, // 50: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
-	19, // 51: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
-	21, // 52: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
-	23, // 53: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
-	26, // 54: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
-	28, // 55: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
-	31, // 56: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
-	33, // 57: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
-	35, // 58: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
-	41, // 59: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
-	37, // 60: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
-	39, // 61: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
-	43, // 62: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
-	45, // 63: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
-	45, // [45:64] is the sub-list for method output_type
-	26, // [26:45] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	60, // 22: kith.v1.PushSettings.muted_people:type_name -> kith.v1.PersonNotice.Kind
+	0,  // 23: kith.v1.PushToken.provider:type_name -> kith.v1.PushAddress.Provider
+	56, // 24: kith.v1.PushQueue.notices:type_name -> kith.v1.PushNotice
+	2,  // 25: kith.v1.PushNotice.preview:type_name -> kith.v1.PushSettings.Preview
+	3,  // 26: kith.v1.PushNotice.alert:type_name -> kith.v1.PushNotice.SecurityAlert
+	60, // 27: kith.v1.PushNotice.person:type_name -> kith.v1.PersonNotice.Kind
+	6,  // 28: kith.v1.Push.Get:input_type -> kith.v1.GetPushRequest
+	8,  // 29: kith.v1.Push.Register:input_type -> kith.v1.RegisterPushRequest
+	10, // 30: kith.v1.Push.Unregister:input_type -> kith.v1.UnregisterPushRequest
+	12, // 31: kith.v1.Push.SetSettings:input_type -> kith.v1.SetPushSettingsRequest
+	14, // 32: kith.v1.Push.SetForeground:input_type -> kith.v1.SetForegroundRequest
+	16, // 33: kith.v1.Push.SetNotifyAll:input_type -> kith.v1.SetNotifyAllRequest
+	18, // 34: kith.v1.Push.GetNotifyAll:input_type -> kith.v1.GetNotifyAllRequest
+	20, // 35: kith.v1.Push.ClaimToken:input_type -> kith.v1.ClaimPushTokenRequest
+	22, // 36: kith.v1.Push.TokenLost:input_type -> kith.v1.PushTokenLostRequest
+	25, // 37: kith.v1.Push.Receivers:input_type -> kith.v1.PushReceiversRequest
+	27, // 38: kith.v1.Push.Enqueue:input_type -> kith.v1.EnqueuePushRequest
+	30, // 39: kith.v1.Push.Due:input_type -> kith.v1.DuePushRequest
+	32, // 40: kith.v1.Push.Compose:input_type -> kith.v1.ComposePushRequest
+	34, // 41: kith.v1.Push.RecordResult:input_type -> kith.v1.RecordPushResultRequest
+	40, // 42: kith.v1.Push.Remind:input_type -> kith.v1.RemindPushRequest
+	36, // 43: kith.v1.Push.Review:input_type -> kith.v1.ReviewPushRequest
+	38, // 44: kith.v1.Push.ReviewPage:input_type -> kith.v1.ReviewPushesRequest
+	42, // 45: kith.v1.Push.Reachable:input_type -> kith.v1.PushReachableRequest
+	44, // 46: kith.v1.Push.Peek:input_type -> kith.v1.PushPeekRequest
+	7,  // 47: kith.v1.Push.Get:output_type -> kith.v1.GetPushResponse
+	9,  // 48: kith.v1.Push.Register:output_type -> kith.v1.RegisterPushResponse
+	11, // 49: kith.v1.Push.Unregister:output_type -> kith.v1.UnregisterPushResponse
+	13, // 50: kith.v1.Push.SetSettings:output_type -> kith.v1.SetPushSettingsResponse
+	15, // 51: kith.v1.Push.SetForeground:output_type -> kith.v1.SetForegroundResponse
+	17, // 52: kith.v1.Push.SetNotifyAll:output_type -> kith.v1.SetNotifyAllResponse
+	19, // 53: kith.v1.Push.GetNotifyAll:output_type -> kith.v1.GetNotifyAllResponse
+	21, // 54: kith.v1.Push.ClaimToken:output_type -> kith.v1.ClaimPushTokenResponse
+	23, // 55: kith.v1.Push.TokenLost:output_type -> kith.v1.PushTokenLostResponse
+	26, // 56: kith.v1.Push.Receivers:output_type -> kith.v1.PushReceiversResponse
+	28, // 57: kith.v1.Push.Enqueue:output_type -> kith.v1.EnqueuePushResponse
+	31, // 58: kith.v1.Push.Due:output_type -> kith.v1.DuePushResponse
+	33, // 59: kith.v1.Push.Compose:output_type -> kith.v1.ComposePushResponse
+	35, // 60: kith.v1.Push.RecordResult:output_type -> kith.v1.RecordPushResultResponse
+	41, // 61: kith.v1.Push.Remind:output_type -> kith.v1.RemindPushResponse
+	37, // 62: kith.v1.Push.Review:output_type -> kith.v1.ReviewPushResponse
+	39, // 63: kith.v1.Push.ReviewPage:output_type -> kith.v1.ReviewPushesResponse
+	43, // 64: kith.v1.Push.Reachable:output_type -> kith.v1.PushReachableResponse
+	45, // 65: kith.v1.Push.Peek:output_type -> kith.v1.PushPeekResponse
+	47, // [47:66] is the sub-list for method output_type
+	28, // [28:47] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_push_push_proto_init() }
@@ -3847,6 +3889,7 @@ func file_actors_feature_push_push_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
+	file_actors_feature_notices_notices_proto_init()
 	file_actors_pb_options_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

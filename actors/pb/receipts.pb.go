@@ -776,6 +776,7 @@ type DialogSummaryResponse struct {
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // The time of the last message in Unix milliseconds, or 0 if there is none.
 	Unread        uint32                 `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
 	Mentions      uint32                 `protobuf:"varint,4,opt,name=mentions,proto3" json:"mentions,omitempty"`
+	Deleted       bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"` // As in DialogState.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -836,6 +837,13 @@ func (x *DialogSummaryResponse) GetMentions() uint32 {
 		return x.Mentions
 	}
 	return 0
+}
+
+func (x *DialogSummaryResponse) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
 }
 
 type StateRequest struct {
@@ -1034,7 +1042,9 @@ type DialogInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Type  Conversation_Type      `protobuf:"varint,1,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
 	// Empty for a direct conversation. Display the peer's name instead.
-	Name    string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo   string `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"`
 	Members uint32 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"` // The member count, including the owner. A page's followers see 0; use `followers` in PersonItem.
 	// Whether the client must subscribe to the conversation to receive its events. Small conversations
 	// deliver events without a subscription.
@@ -1045,16 +1055,19 @@ type DialogInfo struct {
 	Permissions *Permissions `protobuf:"bytes,6,opt,name=permissions,proto3" json:"permissions,omitempty"`
 	Signatures  bool         `protobuf:"varint,7,opt,name=signatures,proto3" json:"signatures,omitempty"` // Whether a channel's posts show their authors.
 	// Whether content protection prevents forwarding. Clients should also disable copying.
-	Protected     bool   `protobuf:"varint,8,opt,name=protected,proto3" json:"protected,omitempty"`
-	ProtectedByMe bool   `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // In a direct conversation, whether the caller has turned on protection.
-	Discreet      bool   `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // Whether the caller has discreet mode on. Other members cannot see this.
-	PageOf        string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`                        // For a page, the owner's user ID. Display the owner's name as the title.
-	ParentId      uint64 `protobuf:"varint,12,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"`                 // The ID of the tribe that contains this group, or 0.
+	Protected     bool `protobuf:"varint,8,opt,name=protected,proto3" json:"protected,omitempty"`
+	ProtectedByMe bool `protobuf:"varint,9,opt,name=protected_by_me,json=protectedByMe,proto3" json:"protected_by_me,omitempty"` // In a direct conversation, whether the caller has turned on protection.
+	Discreet      bool `protobuf:"varint,10,opt,name=discreet,proto3" json:"discreet,omitempty"`                                 // Whether the caller has discreet mode on. Other members cannot see this.
+	// The username of a public group or channel. Clients should tell members that anyone can read it.
+	Username string `protobuf:"bytes,19,opt,name=username,proto3" json:"username,omitempty"`
+	PageOf   string `protobuf:"bytes,11,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"`        // For a page, the owner's user ID. Display the owner's name as the title.
+	ParentId uint64 `protobuf:"varint,12,opt,name=parent_id,json=parentId,proto3" json:"parent_id,omitempty"` // The ID of the tribe that contains this group, or 0.
 	// The caller's effective rights, if they differ from what `role` and the ranks in `permissions` imply.
 	// When set, it overrides both.
-	CustomRights  *MemberRights `protobuf:"bytes,13,opt,name=custom_rights,json=customRights,proto3" json:"custom_rights,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CustomRights    *MemberRights `protobuf:"bytes,13,opt,name=custom_rights,json=customRights,proto3" json:"custom_rights,omitempty"`
+	SlowModeSeconds uint32        `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DialogInfo) Reset() {
@@ -1097,6 +1110,13 @@ func (x *DialogInfo) GetType() Conversation_Type {
 func (x *DialogInfo) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *DialogInfo) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -1157,6 +1177,13 @@ func (x *DialogInfo) GetDiscreet() bool {
 	return false
 }
 
+func (x *DialogInfo) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
 func (x *DialogInfo) GetPageOf() string {
 	if x != nil {
 		return x.PageOf
@@ -1178,6 +1205,13 @@ func (x *DialogInfo) GetCustomRights() *MemberRights {
 	return nil
 }
 
+func (x *DialogInfo) GetSlowModeSeconds() uint32 {
+	if x != nil {
+		return x.SlowModeSeconds
+	}
+	return 0
+}
+
 // DialogState is the state of a conversation for one member.
 type DialogState struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1194,8 +1228,16 @@ type DialogState struct {
 	// Like `peer_read`, but for delivery.
 	PeerDelivered uint64 `protobuf:"varint,7,opt,name=peer_delivered,json=peerDelivered,proto3" json:"peer_delivered,omitempty"`
 	Head          uint64 `protobuf:"varint,8,opt,name=head,proto3" json:"head,omitempty"` // Seq of the last event of the log.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Whether the member deleted the chat, and no message has arrived since. Hide it from the chat list until
+	// the next MessageSent.
+	Deleted       bool  `protobuf:"varint,9,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	SlowModeUntil int64 `protobuf:"varint,10,opt,name=slow_mode_until,json=slowModeUntil,proto3" json:"slow_mode_until,omitempty"` // When slow mode lets the member send again, in Unix milliseconds, or 0 if they can now.
+	// Whether the member's message request has not been accepted. A request that was declined or not delivered
+	// looks the same as one that is unanswered.
+	RequestPending      bool   `protobuf:"varint,11,opt,name=request_pending,json=requestPending,proto3" json:"request_pending,omitempty"`
+	RequestMessagesLeft uint32 `protobuf:"varint,12,opt,name=request_messages_left,json=requestMessagesLeft,proto3" json:"request_messages_left,omitempty"` // How many more messages the member can send while `request_pending` is set.
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DialogState) Reset() {
@@ -1280,6 +1322,34 @@ func (x *DialogState) GetPeerDelivered() uint64 {
 func (x *DialogState) GetHead() uint64 {
 	if x != nil {
 		return x.Head
+	}
+	return 0
+}
+
+func (x *DialogState) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *DialogState) GetSlowModeUntil() int64 {
+	if x != nil {
+		return x.SlowModeUntil
+	}
+	return 0
+}
+
+func (x *DialogState) GetRequestPending() bool {
+	if x != nil {
+		return x.RequestPending
+	}
+	return false
+}
+
+func (x *DialogState) GetRequestMessagesLeft() uint32 {
+	if x != nil {
+		return x.RequestMessagesLeft
 	}
 	return 0
 }
@@ -1536,6 +1606,7 @@ func (x *ReadMarker) GetDiscreet() bool {
 type Mentions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []uint32               `protobuf:"varint,1,rep,packed,name=members,proto3" json:"members,omitempty"` // Member numbers, in the order of the text.
+	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`                // Whether the message also mentions all members.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1575,6 +1646,13 @@ func (x *Mentions) GetMembers() []uint32 {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Mentions) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
 }
 
 // ReceiptSetting stores the user's read receipt setting. If there is no row, receipts are on.
@@ -1677,12 +1755,13 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\x04R\x05until\x12\x14\n" +
-	"\x05count\x18\x04 \x01(\bR\x05count\"u\n" +
+	"\x05count\x18\x04 \x01(\bR\x05count\"\x8f\x01\n" +
 	"\x15DialogSummaryResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06unread\x18\x03 \x01(\rR\x06unread\x12\x1a\n" +
-	"\bmentions\x18\x04 \x01(\rR\bmentions\"\x9c\x01\n" +
+	"\bmentions\x18\x04 \x01(\rR\bmentions\x12\x18\n" +
+	"\adeleted\x18\x05 \x01(\bR\adeleted\"\x9c\x01\n" +
 	"\fStateRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x04R\x05since\x12\x14\n" +
@@ -1698,11 +1777,12 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\x06hidden\x18\x06 \x03(\x04R\x06hidden\x12'\n" +
 	"\x04info\x18\a \x01(\v2\x13.kith.v1.DialogInfoR\x04info\x12\x0e\n" +
 	"\x02at\x18\b \x01(\x03R\x02at\x12+\n" +
-	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xcf\x03\n" +
+	"\x11author_acquainted\x18\t \x01(\bR\x10authorAcquainted\"\xad\x04\n" +
 	"\n" +
 	"DialogInfo\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18\x1e \x01(\tR\x05photo\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\rR\amembers\x12\x14\n" +
 	"\x05large\x18\x04 \x01(\bR\x05large\x12!\n" +
 	"\x04role\x18\x05 \x01(\x0e2\r.kith.v1.RoleR\x04role\x126\n" +
@@ -1713,10 +1793,12 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tprotected\x18\b \x01(\bR\tprotected\x12&\n" +
 	"\x0fprotected_by_me\x18\t \x01(\bR\rprotectedByMe\x12\x1a\n" +
 	"\bdiscreet\x18\n" +
-	" \x01(\bR\bdiscreet\x12\x17\n" +
+	" \x01(\bR\bdiscreet\x12\x1a\n" +
+	"\busername\x18\x13 \x01(\tR\busername\x12\x17\n" +
 	"\apage_of\x18\v \x01(\tR\x06pageOf\x12\x1b\n" +
 	"\tparent_id\x18\f \x01(\x04R\bparentId\x12:\n" +
-	"\rcustom_rights\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\fcustomRights\"\xef\x01\n" +
+	"\rcustom_rights\x18\r \x01(\v2\x15.kith.v1.MemberRightsR\fcustomRights\x12*\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\"\x8e\x03\n" +
 	"\vDialogState\x12\"\n" +
 	"\x04last\x18\x01 \x01(\v2\x0e.kith.v1.EventR\x04last\x12\x16\n" +
 	"\x06unread\x18\x02 \x01(\rR\x06unread\x12\x1a\n" +
@@ -1725,7 +1807,12 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tdelivered\x18\x05 \x01(\x04R\tdelivered\x12\x1b\n" +
 	"\tpeer_read\x18\x06 \x01(\x04R\bpeerRead\x12%\n" +
 	"\x0epeer_delivered\x18\a \x01(\x04R\rpeerDelivered\x12\x12\n" +
-	"\x04head\x18\b \x01(\x04R\x04head\"B\n" +
+	"\x04head\x18\b \x01(\x04R\x04head\x12\x18\n" +
+	"\adeleted\x18\t \x01(\bR\adeleted\x12&\n" +
+	"\x0fslow_mode_until\x18\n" +
+	" \x01(\x03R\rslowModeUntil\x12'\n" +
+	"\x0frequest_pending\x18\v \x01(\bR\x0erequestPending\x122\n" +
+	"\x15request_messages_left\x18\f \x01(\rR\x13requestMessagesLeft\"B\n" +
 	"\tReadMoved\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:\n" +
@@ -1745,9 +1832,10 @@ const file_actors_feature_receipts_receipts_proto_rawDesc = "" +
 	"\tdelivered\x18\x04 \x01(\x04R\tdelivered\x12\x10\n" +
 	"\x03off\x18\x05 \x01(\bR\x03off\x12\x1a\n" +
 	"\x05wrote\x18\a \x01(\x04B\x04\xb0\xb5\x18\x01R\x05wrote\x12\x1a\n" +
-	"\bdiscreet\x18\b \x01(\bR\bdiscreet:o\x9a\xb5\x18k\b@\x1aAto count unread messages and send read receipts if you allow them*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"}\n" +
+	"\bdiscreet\x18\b \x01(\bR\bdiscreet:o\x9a\xb5\x18k\b@\x1aAto count unread messages and send read receipts if you allow them*\x19conversations/<id>/marker0\x018\x01@\x01J\x01\x02X\x01J\x04\b\x06\x10\a\"\x8f\x01\n" +
 	"\bMentions\x12\x18\n" +
-	"\amembers\x18\x01 \x03(\rR\amembers:W\x9a\xb5\x18S\bA\x1a=to count mentions and update the count when a message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x82\x01\n" +
+	"\amembers\x18\x01 \x03(\rR\amembers\x12\x10\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all:W\x9a\xb5\x18S\bA\x1a=to count mentions and update the count when a message changes0\x03@\x01J\x01\x01X\x02j\amembers\"\x82\x01\n" +
 	"\x0eReceiptSetting\x12\x10\n" +
 	"\x03off\x18\x01 \x01(\bR\x03off\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\rR\achanges:D\x9a\xb5\x18@\bB\x1a,to send read receipts only if you allow them*\bsettings0\x01@\x01X\x012\xa5\x06\n" +

@@ -690,9 +690,11 @@ type FoundConversation struct {
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Type           Conversation_Type      `protobuf:"varint,2,opt,name=type,proto3,enum=kith.v1.Conversation_Type" json:"type,omitempty"`
 	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Members        uint32                 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo         string `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"`
+	Members       uint32 `protobuf:"varint,4,opt,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FoundConversation) Reset() {
@@ -742,6 +744,13 @@ func (x *FoundConversation) GetType() Conversation_Type {
 func (x *FoundConversation) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *FoundConversation) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -1869,11 +1878,12 @@ const file_actors_feature_search_search_proto_rawDesc = "" +
 	"\x13SearchNamesResponse\x12+\n" +
 	"\x06people\x18\x01 \x03(\v2\x13.kith.v1.PersonItemR\x06people\x12@\n" +
 	"\rconversations\x18\x02 \x03(\v2\x1a.kith.v1.FoundConversationR\rconversations\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\x9a\x01\n" +
+	"\x06cursor\x18\x03 \x01(\tR\x06cursor\"\xb0\x01\n" +
 	"\x11FoundConversation\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18\x1e \x01(\tR\x05photo\x12\x18\n" +
 	"\amembers\x18\x04 \x01(\rR\amembers\"m\n" +
 	"\x14SearchMembersRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +

@@ -502,8 +502,10 @@ type SecurityEntry struct {
 	Method        Credential_Method      `protobuf:"varint,4,opt,name=method,proto3,enum=kith.v1.Credential_Method" json:"method,omitempty"`
 	Network       string                 `protobuf:"bytes,5,opt,name=network,proto3" json:"network,omitempty"` // The IP prefix of a sign-in, such as "203.0.113.0/24".
 	Risks         []SecurityEntry_Risk   `protobuf:"varint,6,rep,packed,name=risks,proto3,enum=kith.v1.SecurityEntry_Risk" json:"risks,omitempty"`
-	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"` // The name of the server key that performed the action, if any.
-	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                            // The network's location, such as "Leeds, GB", if known.
+	ServerKey     string                 `protobuf:"bytes,7,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"`       // The name of the server key that performed the action, if any.
+	City          string                 `protobuf:"bytes,8,opt,name=city,proto3" json:"city,omitempty"`                                  // The network's location, such as "Leeds, GB", if known.
+	NetworkType   string                 `protobuf:"bytes,9,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string                 `protobuf:"bytes,10,opt,name=carrier,proto3" json:"carrier,omitempty"`                           // The mobile carrier, as reported by the app.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +596,20 @@ func (x *SecurityEntry) GetCity() string {
 	return ""
 }
 
+func (x *SecurityEntry) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *SecurityEntry) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
+	}
+	return ""
+}
+
 var File_actors_user_security_proto protoreflect.FileDescriptor
 
 const file_actors_user_security_proto_rawDesc = "" +
@@ -634,7 +650,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12'\n" +
-	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xa2\a\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xdf\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -644,7 +660,10 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x05risks\x18\x06 \x03(\x0e2\x1b.kith.v1.SecurityEntry.RiskR\x05risks\x12\x1d\n" +
 	"\n" +
 	"server_key\x18\a \x01(\tR\tserverKey\x12\x12\n" +
-	"\x04city\x18\b \x01(\tR\x04city\"\xe5\x02\n" +
+	"\x04city\x18\b \x01(\tR\x04city\x12!\n" +
+	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\n" +
+	" \x01(\tR\acarrier\"\xe5\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -677,7 +696,9 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\fMANY_AT_ONCE\x10\x05\x12\x15\n" +
 	"\x11IMPOSSIBLE_TRAVEL\x10\x06\x12\x0f\n" +
 	"\vDATA_CENTRE\x10\a\x12\x10\n" +
-	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlB\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\fNEW_SIM_CARD\x10\b:a\x9a\xb5\x18]\b\x91\x02\x1a1to show your account’s recent security activity*\bsecurity0\x01@\x01J\x03\x05\x06\aX\x03b\x10security_log_ttlBv\xaa\xb6\x18-\n" +
+	"\fnetwork type\x1a\x0fтип сети\"\f网络类型\xaa\xb6\x181\n" +
+	"\acarrier\x1a\x1bоператор связи\"\t运营商Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_user_security_proto_rawDescOnce sync.Once

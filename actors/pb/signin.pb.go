@@ -27,10 +27,14 @@ type Installation struct {
 	Tenant string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"` // Optional if only one tenant has built-in sign-in, or if the host matches its `sign_in.url`.
 	// 22 to 128 random characters that the app generates once and keeps private. The device ID is derived
 	// from this secret, and challenges and refresh tokens are bound to it.
-	Secret        string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
-	Model         string `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
-	Os            string `protobuf:"bytes,4,opt,name=os,proto3" json:"os,omitempty"`
-	App           string `protobuf:"bytes,5,opt,name=app,proto3" json:"app,omitempty"`
+	Secret string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	Model  string `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
+	Os     string `protobuf:"bytes,4,opt,name=os,proto3" json:"os,omitempty"`
+	App    string `protobuf:"bytes,5,opt,name=app,proto3" json:"app,omitempty"`
+	// The device's connection, such as "wifi", "cellular" or "ethernet", for the user's sign-in history. It is
+	// stored only if the tenant has `record_network_type`.
+	NetworkType   string `protobuf:"bytes,6,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"`
+	Carrier       string `protobuf:"bytes,7,opt,name=carrier,proto3" json:"carrier,omitempty"` // The mobile carrier's name. It is stored only if the tenant has `record_carrier`.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -96,6 +100,20 @@ func (x *Installation) GetOs() string {
 func (x *Installation) GetApp() string {
 	if x != nil {
 		return x.App
+	}
+	return ""
+}
+
+func (x *Installation) GetNetworkType() string {
+	if x != nil {
+		return x.NetworkType
+	}
+	return ""
+}
+
+func (x *Installation) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
 	}
 	return ""
 }
@@ -1584,13 +1602,15 @@ var File_actors_feature_signin_signin_proto protoreflect.FileDescriptor
 
 const file_actors_feature_signin_signin_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/signin/signin.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"v\n" +
+	"\"actors/feature/signin/signin.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xb3\x01\n" +
 	"\fInstallation\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x14\n" +
 	"\x05model\x18\x03 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x04 \x01(\tR\x02os\x12\x10\n" +
-	"\x03app\x18\x05 \x01(\tR\x03app\"Q\n" +
+	"\x03app\x18\x05 \x01(\tR\x03app\x12!\n" +
+	"\fnetwork_type\x18\x06 \x01(\tR\vnetworkType\x12\x18\n" +
+	"\acarrier\x18\a \x01(\tR\acarrier\"Q\n" +
 	"\x05Proof\x12\x1c\n" +
 	"\tchallenge\x18\x01 \x01(\tR\tchallenge\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x12\n" +

@@ -293,7 +293,8 @@ type ScheduleRequest struct {
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Content        *Content               `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
 	Reply          *Reply                 `protobuf:"bytes,4,opt,name=reply,proto3" json:"reply,omitempty"`
-	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // When to send the message, in Unix milliseconds.
+	At             int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`         // When to send the message, in Unix milliseconds.
+	Silent         bool                   `protobuf:"varint,6,opt,name=silent,proto3" json:"silent,omitempty"` // Notify the recipients without a sound.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -361,6 +362,13 @@ func (x *ScheduleRequest) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+func (x *ScheduleRequest) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
 }
 
 type ScheduleResponse struct {
@@ -742,6 +750,7 @@ type ScheduledItem struct {
 	Stopped bool `protobuf:"varint,5,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	// Whether sending failed. The message is deleted 7 days later unless it is rescheduled.
 	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
+	Silent        bool `protobuf:"varint,7,opt,name=silent,proto3" json:"silent,omitempty"` // Whether the recipients are notified without a sound.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -814,6 +823,13 @@ func (x *ScheduledItem) GetStopped() bool {
 func (x *ScheduledItem) GetRefused() bool {
 	if x != nil {
 		return x.Refused
+	}
+	return false
+}
+
+func (x *ScheduledItem) GetSilent() bool {
+	if x != nil {
+		return x.Silent
 	}
 	return false
 }
@@ -1396,6 +1412,7 @@ type ScheduledMessage struct {
 	ChangedBy     string                 `protobuf:"bytes,5,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"` // The device that made the last change.
 	Leaving       bool                   `protobuf:"varint,6,opt,name=leaving,proto3" json:"leaving,omitempty"`                     // Set during sending, when the message is neither listed nor editable.
 	Refused       bool                   `protobuf:"varint,7,opt,name=refused,proto3" json:"refused,omitempty"`
+	WithoutSound  bool                   `protobuf:"varint,8,opt,name=without_sound,json=withoutSound,proto3" json:"without_sound,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1475,6 +1492,13 @@ func (x *ScheduledMessage) GetLeaving() bool {
 func (x *ScheduledMessage) GetRefused() bool {
 	if x != nil {
 		return x.Refused
+	}
+	return false
+}
+
+func (x *ScheduledMessage) GetWithoutSound() bool {
+	if x != nil {
+		return x.WithoutSound
 	}
 	return false
 }
@@ -1640,14 +1664,15 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x12AutoDeleteResponse\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\"\x0f\n" +
 	"\rExpireRequest\"\x10\n" +
-	"\x0eExpireResponse\"\xc1\x01\n" +
+	"\x0eExpireResponse\"\xd9\x01\n" +
 	"\x0fScheduleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x120\n" +
 	"\acontent\x18\x03 \x01(\v2\x10.kith.v1.ContentB\x04\xb8\xb5\x18\x01R\acontent\x12$\n" +
 	"\x05reply\x18\x04 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"\"\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06silent\x18\x06 \x01(\bR\x06silent\"\"\n" +
 	"\x10ScheduleResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\xc4\x01\n" +
 	"\x16ChangeScheduledRequest\x12'\n" +
@@ -1670,14 +1695,15 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\"[\n" +
 	"\x11ScheduledResponse\x122\n" +
 	"\bmessages\x18\x01 \x03(\v2\x16.kith.v1.ScheduledItemR\bmessages\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xb5\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xcd\x01\n" +
 	"\rScheduledItem\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\acontent\x18\x02 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x03 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
 	"\astopped\x18\x05 \x01(\bR\astopped\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\bR\arefused\">\n" +
+	"\arefused\x18\x06 \x01(\bR\arefused\x12\x16\n" +
+	"\x06silent\x18\a \x01(\bR\x06silent\">\n" +
 	"\x14SendScheduledRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x17\n" +
@@ -1702,7 +1728,7 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\x0fRetentionPeriod\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\rR\aseconds\x12\x18\n" +
 	"\aexpired\x18\x02 \x01(\x04R\aexpired\x12\x14\n" +
-	"\x05timed\x18\x03 \x01(\bR\x05timed:H\x9a\xb5\x18D\bp\x1a#to delete messages when they expire*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\xdb\x02\n" +
+	"\x05timed\x18\x03 \x01(\bR\x05timed:H\x9a\xb5\x18D\bp\x1a#to delete messages when they expire*\x12conversations/<id>0\x03@\x01J\x01\x01X\x01\"\x80\x03\n" +
 	"\x10ScheduledMessage\x12*\n" +
 	"\acontent\x18\x01 \x01(\v2\x10.kith.v1.ContentR\acontent\x12$\n" +
 	"\x05reply\x18\x02 \x01(\v2\x0e.kith.v1.ReplyR\x05reply\x12\x0e\n" +
@@ -1712,7 +1738,8 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\n" +
 	"changed_by\x18\x05 \x01(\tB\x04\xb0\xb5\x18\x01R\tchangedBy\x12\x1e\n" +
 	"\aleaving\x18\x06 \x01(\bB\x04\xb0\xb5\x18\x01R\aleaving\x12\x18\n" +
-	"\arefused\x18\a \x01(\bR\arefused:g\x9a\xb5\x18c\bq\x1a+to send your messages at the scheduled time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
+	"\arefused\x18\a \x01(\bR\arefused\x12#\n" +
+	"\rwithout_sound\x18\b \x01(\bR\fwithoutSound:g\x9a\xb5\x18c\bq\x1a+to send your messages at the scheduled time*\x1cconversations/<id>/scheduled0\x01@\x01J\x02\x02\x06R\x06memberR\x02idX\x01\"_\n" +
 	"\rScheduledHead\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04sent\x18\x02 \x01(\bR\x04sent:*\x9a\xb5\x18&\br\x1a\x1cto number scheduled messages0\x03@\x01X\x01\"X\n" +
@@ -1737,7 +1764,8 @@ const file_actors_feature_timers_timers_proto_rawDesc = "" +
 	"\tQuotaUsed\x12!.kith.v1.ScheduleQuotaUsedRequest\x1a\".kith.v1.ScheduleQuotaUsedResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12a\n" +
 	"\n" +
 	"SpendQuota\x12\".kith.v1.SpendScheduleQuotaRequest\x1a#.kith.v1.SpendScheduleQuotaResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01BD\xaa\xb6\x180\n" +
+	"\rwithout sound\x1a\x11без звука\"\f静音发送Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_timers_timers_proto_rawDescOnce sync.Once

@@ -396,7 +396,7 @@ func (x *OriginalRequest) GetSeq() uint64 {
 type OriginalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Voice         string                 `protobuf:"bytes,2,opt,name=voice,proto3" json:"voice,omitempty"`                              // The ref of a voice message's audio file.
+	Recording     string                 `protobuf:"bytes,2,opt,name=recording,proto3" json:"recording,omitempty"`                      // The ref of a voice message's or video's file.
 	DurationMs    uint32                 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // As reported by the sender.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -439,9 +439,9 @@ func (x *OriginalResponse) GetText() string {
 	return ""
 }
 
-func (x *OriginalResponse) GetVoice() string {
+func (x *OriginalResponse) GetRecording() string {
 	if x != nil {
-		return x.Voice
+		return x.Recording
 	}
 	return ""
 }
@@ -954,10 +954,10 @@ const file_actors_feature_translations_translations_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\tR\x04text\"L\n" +
 	"\x0fOriginalRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq\"]\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq\"e\n" +
 	"\x10OriginalResponse\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\tR\x04text\x12\x14\n" +
-	"\x05voice\x18\x02 \x01(\tR\x05voice\x12\x1f\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x1c\n" +
+	"\trecording\x18\x02 \x01(\tR\trecording\x12\x1f\n" +
 	"\vduration_ms\x18\x03 \x01(\rR\n" +
 	"durationMs\"1\n" +
 	"\x19TranslationAllowedRequest\x12\x14\n" +

@@ -1654,11 +1654,13 @@ type TribeGroupCard struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Members        uint32                 `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"`
-	JoinRule       JoinRule               `protobuf:"varint,4,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
-	Role           Role                   `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The caller's rank in the group. Unset for non-members.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`.
+	Photo         string   `protobuf:"bytes,30,opt,name=photo,proto3" json:"photo,omitempty"`
+	Members       uint32   `protobuf:"varint,3,opt,name=members,proto3" json:"members,omitempty"`
+	JoinRule      JoinRule `protobuf:"varint,4,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
+	Role          Role     `protobuf:"varint,5,opt,name=role,proto3,enum=kith.v1.Role" json:"role,omitempty"` // The caller's rank in the group. Unset for non-members.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TribeGroupCard) Reset() {
@@ -1701,6 +1703,13 @@ func (x *TribeGroupCard) GetConversationId() uint64 {
 func (x *TribeGroupCard) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *TribeGroupCard) GetPhoto() string {
+	if x != nil {
+		return x.Photo
 	}
 	return ""
 }
@@ -5981,10 +5990,11 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x12TribeGroupsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"F\n" +
 	"\x13TribeGroupsResponse\x12/\n" +
-	"\x06groups\x18\x01 \x03(\v2\x17.kith.v1.TribeGroupCardR\x06groups\"\xba\x01\n" +
+	"\x06groups\x18\x01 \x03(\v2\x17.kith.v1.TribeGroupCardR\x06groups\"\xd0\x01\n" +
 	"\x0eTribeGroupCard\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05photo\x18\x1e \x01(\tR\x05photo\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\rR\amembers\x12.\n" +
 	"\tjoin_rule\x18\x04 \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12!\n" +
 	"\x04role\x18\x05 \x01(\x0e2\r.kith.v1.RoleR\x04role\"\x98\x01\n" +

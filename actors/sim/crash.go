@@ -260,7 +260,7 @@ func (d *driver) readEverything() {
 				if ref.Tenant != tenant {
 					continue
 				}
-				if side, listed := t.sideOf(user); listed && !t.emptyRequest(user) {
+				if side, listed := t.sideOf(user); listed && !t.unlisted(user) {
 					in[ref.ID] = side
 				}
 				after := max(1, w.check.oracle.floor(ref, user)) - 1

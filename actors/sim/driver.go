@@ -68,7 +68,7 @@ func (d *driver) next() *entity.Call {
 		{100, d.planNearby}, {50, d.planPlace}, {100, d.planAuthorActions}, {200, d.planAdminActions}, {40, d.planUpload}, {1, d.planUploadSteps},
 		{150, d.planRoom}, {50, d.planRestriction}, {120, d.planJoinRequests}, {80, d.planLiveLocation}, {1, d.planLiveMoves},
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
-		{25, d.planMeetup}, {4, d.planRSVPs},
+		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
@@ -151,7 +151,7 @@ func (d *driver) method() *entity.Method {
 	case d.oneIn(16): // Sides change only if several calls involve the same two users.
 		return d.w.reg.ByName(d.pick("Directs.Open", "Directs.Accept", "Directs.Decline", "Directs.Clear", "Privacy.Block", "Privacy.Unblock"))
 	case d.oneIn(8): // Messages that were sent must also be read, deleted and revoked.
-		return d.w.reg.ByName(d.pick("Receipts.MarkRead", "Receipts.MarkDelivered", "Messages.Delete", "Messages.Revoke"))
+		return d.w.reg.ByName(d.pick("Receipts.MarkRead", "Receipts.MarkDelivered", "Messages.Delete", "Messages.Revoke", "Messages.ClearHistory"))
 	}
 	return m
 }
@@ -456,6 +456,9 @@ func (d *driver) content() *pb.Content {
 		return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "dice", Data: text}}}
 	case 3, 4, 5:
 		part := &pb.TextEntity{Type: "mention", Length: 1, Value: d.pick(userIDs...)}
+		if d.oneIn(8) {
+			part = &pb.TextEntity{Type: "mention_all", Length: 1}
+		}
 		return pb.TextContent(text, part)
 	default:
 		return pb.TextContent(text)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -20,6 +21,7 @@ func (d *driver) planLargeGroup() {
 	}
 	d.conv = groups[d.w.rng.IntN(len(groups))]
 	id := d.conv.ref.ID
+	d.planLinkPreview()
 	hidden := d.oneIn(2)
 	for _, user := range userIDs {
 		if d.conv.roles[user] >= pb.Role_ADMIN {
@@ -50,6 +52,19 @@ func (d *driver) planLargeGroup() {
 	}
 	for _, user := range userIDs {
 		d.plan(user, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: d.content()})
+	}
+}
+
+// planLinkPreview plans a message whose author then adds a preview, and sometimes removes it and opts out.
+func (d *driver) planLinkPreview() {
+	d.nonce++
+	author, id, seq := d.caller(false), d.conv.ref.ID, d.w.check.oracle.logs[d.conv.ref]+1
+	d.planOwn(author, &pb.SendRequest{ConversationId: id, Content: pb.TextContent(fmt.Sprintf("word%d\nsite.example", d.nonce))})
+	d.planOwn(author, &pb.SetPreviewRequest{ConversationId: id, Seq: seq, Preview: &pb.Link{Url: "https://site.example", Title: "Site"}})
+	if d.oneIn(2) {
+		d.planOwn(author, &pb.SetPreviewRequest{ConversationId: id, Seq: seq})
+		d.planOwn(author, &pb.SetPreviewsEnabledRequest{})
+		d.planOwn(author, &pb.PreviewSettingsRequest{})
 	}
 }
 

@@ -244,6 +244,8 @@ func (d *driver) compareTribes() {
 		}
 		if t.compareSeats(); t.hasPosts() {
 			d.readPosts(t)
+		} else if t.public.from != 0 {
+			d.readPublicChat(t)
 		}
 	}
 	for _, name := range []string{"east", "west"} {

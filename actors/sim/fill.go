@@ -35,7 +35,7 @@ func fill(m protoreflect.Message, next *uint64, depth int) {
 			return protoreflect.ValueOfUint32(uint32(n))
 		case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
 			return protoreflect.ValueOfUint64(n << 40)
-		case protoreflect.Int32Kind:
+		case protoreflect.Int32Kind, protoreflect.Sint32Kind:
 			return protoreflect.ValueOfInt32(-int32(n))
 		case protoreflect.Int64Kind:
 			return protoreflect.ValueOfInt64(-int64(n))

@@ -64,10 +64,11 @@ type conversationModel struct {
 	viewed map[string]uint64 // last viewed post, by user ID
 	views  map[uint64]uint32 // by seq
 
-	read         map[string]uint64 // last read message, by user ID
-	joinedAt     map[string]uint64 // log head when the user joined, by user ID
-	numbers      map[string]uint32 // member numbers, by user ID
-	deleteCounts map[string]int    // number of Messages.Delete calls, by user ID
+	read         map[string]uint64     // last read message, by user ID
+	joinedAt     map[string]uint64     // log head when the user joined, by user ID
+	numbers      map[string]uint32     // member numbers, by user ID
+	clears       map[string]clearModel // by user ID
+	deleteCounts map[string]int        // number of Messages.Delete calls, by user ID
 
 	reactions map[uint64]map[string]reaction // reactions to messages, by seq and user id
 	pins      map[uint64]uint64              // the seq of the event that pinned a message, by the message's seq
@@ -81,6 +82,7 @@ type conversationModel struct {
 	direct directModel
 	page   pageModel
 	posts  postsModel
+	public publicModel
 
 	privacy privacyModel
 }
@@ -96,6 +98,7 @@ type messageModel struct {
 	mentionable   []string    // users who have not blocked the author
 	replyTo       uint64      // seq of the message being replied to
 	replyToAuthor string      // author of replyTo, if the reply counts as a mention
+	mayMentionAll bool        // the message is in a group, and is not a forwarded copy
 	deletedByAll  bool        // every member has deleted the message for themselves
 }
 
@@ -119,6 +122,7 @@ func (o *oracle) conversation(ref entity.Ref) *conversationModel {
 			roles: map[string]pb.Role{}, subscribers: map[string]bool{}, banned: map[string]bool{},
 			since: map[string]uint64{}, viewed: map[string]uint64{}, views: map[uint64]uint32{},
 			read: map[string]uint64{}, joinedAt: map[string]uint64{}, numbers: map[string]uint32{}, deleteCounts: map[string]int{},
+			clears:    map[string]clearModel{},
 			reactions: map[uint64]map[string]reaction{}, pins: map[uint64]uint64{}, copies: map[uint64]forwardSource{},
 			questions: map[uint64]*question{},
 			rights:    newRightsModel(), timers: newTimersModel(), direct: newDirectModel(), page: newPageModel(), privacy: newPrivacyModel(), liveLocations: map[uint64]*liveLocation{},
@@ -186,6 +190,7 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.roles[b.UserId] = pb.Role_OWNER
 	case *pb.GroupChanged:
 		t.historyHidden = b.HistoryHidden
+		t.timers.slowMode = t.timers.slowMode || b.SlowModeSeconds != 0
 	case *pb.MemberJoined:
 		o.checkNotBanned(t, t.mayBan(e.By), b.UserId)
 		t.join(b.UserId, e.Seq)
@@ -203,6 +208,7 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 	case *pb.GroupDissolved:
 		t.dissolve(e.Seq)
 	case *pb.MessageSent:
+		t.recordNewerMessage()
 		t.messages[e.Seq] = &messageModel{content: b.Content, by: e.By, at: e.At, replyTo: b.ReplyTo}
 		t.markRead(e.By, e.Seq)
 		t.recordParticipation(e.By)
@@ -210,6 +216,7 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 		t.edits[e.Seq], t.messages[b.Seq].edited = b.Seq, e.Seq // observeCall has already recorded the new content.
 	case *pb.MessageRevoked:
 		t.messages[b.Seq].content = nil
+		t.messages[b.Seq].deletedByAll = t.messages[b.Seq].deletedByAll || t.clearedByAll(b.Seq)
 	case *pb.MessagesExpired:
 		if kept := t.direct.clearing; kept != nil {
 			for b.From = max(b.From, *kept+1); *kept < b.Through; *kept++ {
@@ -222,9 +229,12 @@ func (o *oracle) recordEvent(t *conversationModel, e *entity.Event, body proto.M
 }
 
 func (t *conversationModel) join(user string, seq uint64) {
+	if c, ok := t.clears[user]; ok {
+		t.clears[user] = clearModel{through: c.through}
+	}
 	from := seq
 	if !t.historyHidden {
-		from = 1
+		from = max(1, t.public.from)
 	}
 	t.members[user] = append(t.members[user], interval{from: from})
 	t.joinedAt[user] = seq - 1
@@ -257,7 +267,7 @@ func (t *conversationModel) isMember(user string) bool {
 
 // mayRead reports whether the user may read an event.
 func (t *conversationModel) mayRead(user string, seq uint64) bool {
-	return !t.deleted[user][seq] && t.inReadableRange(user, seq) && !t.withholds(user, seq)
+	return !t.deleted[user][seq] && seq > t.clears[user].through && t.inReadableRange(user, seq) && !t.withholds(user, seq)
 }
 
 // inReadableRange is like mayRead, but ignores the user's own deletions and the audiences of posts and
@@ -266,6 +276,11 @@ func (t *conversationModel) inReadableRange(user string, seq uint64) bool {
 	if t.posts.post != 0 {
 		return t.mayReadThread(user) || seq <= t.posts.wrote[user]
 	}
+	return t.inMembership(user, seq) || t.visits(user, seq)
+}
+
+// inMembership reports whether one of the user's memberships covers seq.
+func (t *conversationModel) inMembership(user string, seq uint64) bool {
 	for _, in := range t.members[user] {
 		if seq >= in.from && (in.through == 0 || seq <= in.through) {
 			return true
@@ -316,6 +331,8 @@ func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 		return func() { o.liftBans(o.conversation(c.To), c.Caller.User, reply.(*pb.InviteResponse).Invited) }
 	case *pb.JoinRequest:
 		return func() { o.checkNotBanned(o.conversation(c.To), false, c.Caller.User) }
+	case *pb.ClearHistoryRequest:
+		return func() { o.recordClearHistory(o.conversation(c.To), c.Caller.User, req) }
 	case *pb.DeleteRequest:
 		return func() { o.conversation(c.To).delete(c.Caller.User, req.Seqs) }
 	case *pb.MarkReadRequest:
@@ -326,6 +343,12 @@ func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 		return func() { o.conversation(c.To).privacy.discreet[c.Caller.User] = req.On }
 	case *pb.EditRequest:
 		return func() { o.conversation(c.To).messages[req.Seq].content = req.Content }
+	case *pb.SetPreviewRequest:
+		return func() {
+			m := o.conversation(c.To).messages[req.Seq]
+			m.content = m.content.CloneVT()
+			m.content.GetText().Preview = req.Preview
+		}
 	case *pb.CreateChannelRequest:
 		return func() {
 			t := o.conversation(c.To)
@@ -367,6 +390,10 @@ func (t *conversationModel) delete(user string, seqs []uint64) {
 
 // checkQueryReply checks the reply to a query.
 func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
+	if t := o.conversations[c.To]; t != nil && isOpenToVisitors(c) && t.mayVisit(c.Caller.User) {
+		t.public.visitor = c.Caller.User
+		defer func() { t.public.visitor = "" }()
+	}
 	if reply, ok := res.Reply.(*pb.ViewsResponse); ok {
 		t := o.conversation(c.To)
 		if problem := t.checkViews(c.Caller.User, c.Req.(*pb.ViewsRequest).Seqs, reply.Posts); problem != "" {

@@ -292,18 +292,6 @@ func (t *conversationModel) sideOf(user string) (side pb.Side, listed bool) {
 	}
 }
 
-// emptyRequest reports whether the user has a pending request with no messages. Such a dialog appears in
-// no list.
-func (t *conversationModel) emptyRequest(user string) bool {
-	for seq := range t.messages {
-		if t.inReadableRange(user, seq) { // Deleting the message for oneself does not decline the request.
-			return false
-		}
-	}
-	side, _ := t.sideOf(user)
-	return side == pb.Side_ASKED
-}
-
 // checkBlocks checks at quiescence that all sides are consistent with the users' block lists.
 func (o *oracle) checkBlocks() string {
 	for ref, t := range o.conversations {

@@ -35,7 +35,7 @@ func (o *oracle) checkDiscovery(c *entity.Call, all []*pb.DiscoveryItem) string 
 		switch t := o.conversation(entity.Conversation(tenant, found.ConversationId)); {
 		case t.dissolved != 0 || t.posts.frozen || t.posts.banned[c.Caller.Number]:
 			return fmt.Sprintf("%s was dissolved, or has banned them", t.ref)
-		case !t.channel && (!t.posts.tribe || t.posts.visibility == pb.Conversation_HIDDEN):
+		case !t.channel && !t.isPublic() && (!t.posts.tribe || t.posts.visibility == pb.Conversation_HIDDEN):
 			return fmt.Sprintf("%s is hidden", t.ref)
 		case found.Seq != 0 && (t.audienceKind(found.Seq) != pb.Readers_PUBLIC || !t.mayReadPost(user, found.Seq)):
 			return fmt.Sprintf("post %d of %s is not public, or not for them", found.Seq, t.ref)
@@ -50,6 +50,7 @@ func (d *driver) planDiscovery() {
 	who := d.signInCaller(d.pick(userIDs...))
 	for _, req := range []entity.Message{
 		&pb.GiveConsentRequest{Purpose: "listed_page", Version: 1}, &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1},
+		&pb.GiveConsentRequest{Purpose: "browsing_recommendations", Version: 1},
 		&pb.SetListedPageRequest{Tags: []string{"kayak"}, District: "851fb467fffffff"},
 		&pb.RecommendRequest{District: "851fb467fffffff"}, &pb.DismissRecommendedRequest{ConversationId: 7},
 		&pb.CollectDiscoveredRequest{Filter: &pb.DiscoverRequest{}}, &pb.ListFeedRequest{},

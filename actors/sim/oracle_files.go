@@ -32,6 +32,7 @@ type fileModel struct {
 	uploads  []*upload
 	unopened []*entity.Event // new view-once images
 	albums   []album
+	packs    []stickerPack
 	objects  map[string]bool // false once discarded
 	// overtaken holds the users whose file expired before the tell that references it arrived. This is
 	// tolerated because the simulation can delay a tell by hours, far longer than a real server would.
@@ -58,6 +59,9 @@ func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *e
 			if req, ok := t.Call.Req.(*pb.RetainBlobRequest); ok {
 				p.objects[req.Object] = true
 			}
+			if _, ok := t.Call.Req.(*pb.DeleteFileRequest); ok { // A sticker pack was taken down.
+				p.recordCall(&t.Call, nil)
+			}
 		}
 		for _, e := range events {
 			if gone, ok := e.Body.(*pb.ObjectDiscarded); ok {
@@ -70,6 +74,7 @@ func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *e
 		if call != nil {
 			p.recordCall(call, reply)
 			p.recordAlbumCall(call, reply)
+			p.recordStickerCall(call, reply)
 		}
 	}
 }
@@ -122,6 +127,7 @@ func (d *driver) planUploadSteps() {
 	}
 	p.unopened = nil
 	d.planAlbumActions()
+	d.planStickerActions()
 	for _, u := range p.uploads {
 		if !u.planned {
 			u.planned = true
@@ -165,10 +171,13 @@ func (d *driver) planSendFile(u *upload) {
 			d.planOwn(u.by, &pb.SendRequest{ConversationId: t.ref.ID, Content: u.imageContent(d.text("request_id"))})
 			if t.posts.tribe && !u.viewOnce {
 				d.planOwn(u.by, &pb.ChangeTribeRequest{ConversationId: t.ref.ID, Cover: &u.ref})
+			} else if (t.group || t.channel) && !u.viewOnce {
+				d.planOwn(u.by, &pb.ChangeGroupRequest{ConversationId: t.ref.ID, Photo: &u.ref})
 			}
 		}
 	}
 	d.planAddToAlbums(u)
+	d.planStickerPack(u)
 	switch name := "Somebody"; {
 	case d.oneIn(4):
 		d.planOwn(u.by, &pb.DeleteFileRequest{Ref: u.ref})
@@ -234,8 +243,8 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// isReferenced reports whether any message, scheduled message, profile, tribe cover, report or album
-// contains ref.
+// isReferenced reports whether any message, scheduled message, profile, group photo, tribe cover, report or
+// album contains ref.
 func (d *driver) isReferenced(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
@@ -243,7 +252,7 @@ func (d *driver) isReferenced(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -30,6 +30,7 @@ func (d *driver) planNearby() {
 			&pb.GiveConsentRequest{Purpose: "nearby", Version: 1}, &pb.ShowNearbyRequest{Cell: cell(), Minutes: 1 + d.w.rng.Uint32N(40)},
 			&pb.GiveConsentRequest{Purpose: "interests", Version: 1}, &pb.SetInterestsRequest{Tags: []string{d.pick("chess", "go"), "a"}},
 			&pb.MoveNearbyRequest{Cell: cell()}, &pb.FindNearbyRequest{},
+			&pb.SetNearbyFiltersRequest{Filters: &pb.NearbyFilters{MaxKm: 25}}, &pb.RecheckNearbyRequest{},
 		} {
 			d.planned = append(d.planned, d.ownCall(who, req))
 		}

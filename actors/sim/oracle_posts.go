@@ -133,6 +133,7 @@ func (o *oracle) recordPostEvent(t *conversationModel, e *entity.Event, body pro
 		_, t.posts.frozen = b.(*pb.TribeDissolving)
 	case *pb.GroupChanged:
 		t.posts.name = b.Name
+		t.public.recordUsername(b.Username, e.Seq)
 	case *pb.GroupDetached:
 		t.posts.parent = nil
 	case *pb.MessageRevoked:
@@ -170,11 +171,13 @@ func (t *conversationModel) needsStub(seq uint64) bool {
 	return t.messages[seq] != nil && (t.posts.tribe || t.audienceKind(seq) > pb.Readers_MEMBERS)
 }
 
-// withholds reports whether a post or comment is hidden from a user even though it is in their readable
-// range.
+// withholds reports whether a post, comment or public message is hidden from a user even though it is in
+// their readable range.
 func (t *conversationModel) withholds(user string, seq uint64) bool {
 	said, above := t.messages[seq], t.posts.parent
 	switch {
+	case t.visits(user, seq):
+		return !t.isPublicMessage(user, seq)
 	case said == nil || said.by == user:
 		return false
 	case t.posts.post == 0:

@@ -129,6 +129,8 @@ func (t *conversationModel) recordRightsCall(c *entity.Call, reply proto.Message
 		}
 	case *pb.EditRequest:
 		t.recordOriginal(req.Seq, req.Content)
+	case *pb.SetPreviewRequest:
+		t.recordOriginal(req.Seq, nil)
 	case *pb.RevokeRequest:
 		t.recordOriginal(req.Seq, nil)
 	}

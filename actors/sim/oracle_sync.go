@@ -206,7 +206,8 @@ func (o *oracle) applySyncedDialog(dev *device, item *pb.SyncedDialog) string {
 // deleted many messages, or a side was ever closed.
 func (o *oracle) mayReset(ref entity.Ref, owner entity.Caller) bool {
 	const remembered = 64
-	return o.floor(ref, owner.User) > 1 || o.conversation(ref).deleteCounts[owner.User] > remembered || o.conversation(ref).direct.closed
+	_, cleared := o.conversation(ref).clears[owner.User]
+	return cleared || o.floor(ref, owner.User) > 1 || o.conversation(ref).deleteCounts[owner.User] > remembered || o.conversation(ref).direct.closed
 }
 
 // floor returns the seq from which a log is complete. The kernel decides when old events are
@@ -324,7 +325,7 @@ func (d *driver) compareDevices() {
 // list of dialogs.
 func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) string {
 	got := slices.DeleteFunc(slices.Sorted(maps.Keys(dev.has)), func(id uint64) bool {
-		return o.conversation(entity.Conversation(dev.owner.Tenant, id)).emptyRequest(dev.owner.User)
+		return o.conversation(entity.Conversation(dev.owner.Tenant, id)).unlisted(dev.owner.User)
 	})
 	if want := slices.Sorted(maps.Keys(list)); !slices.Equal(got, want) {
 		return fmt.Sprintf("it has the dialogs %v, want %v", got, want)

@@ -28,6 +28,7 @@ type timersModel struct {
 	expiries map[uint64]expiry // when messages expire, by seq
 
 	minSenderRole pb.Role // lowest rank that may send messages
+	slowMode      bool    // slow mode has been on, and may have postponed scheduled messages
 }
 
 // expiry determines when a message expires. sent is its timestamp, past is an upper bound on the send time
@@ -119,7 +120,8 @@ func (o *oracle) observeTimers(b *host.Activation, j *host.Job, env entity.Env, 
 	case j.IsTell() && j.Tell().From == ref && j.Tell().Call.Method.Name == "Messages.Send" && !out.Duplicate:
 		learn = func(t *conversationModel) { o.checkScheduledSend(t, j.Tell().Call, out.Err) }
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.FinishScheduled" && !out.Duplicate:
-		learn = o.recordSettled
+		postponed := o.postpones(out.Writes)
+		learn = func(t *conversationModel) { o.recordSettled(t, postponed) }
 	case j.IsTell() && j.Tell().Call.Method.Name == "Timers.DropScheduled" && !out.Duplicate:
 		learn = o.dropScheduled
 	}
@@ -157,7 +159,7 @@ func (l *timersModel) recordCall(c *entity.Call, reply proto.Message, now time.T
 	switch req := c.Req.(type) {
 	case *pb.ScheduleRequest:
 		id := reply.(*pb.ScheduleResponse).Id
-		l.waiting[scheduledKey{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At}
+		l.waiting[scheduledKey{author, id}] = &pb.ScheduledItem{Id: id, Content: req.Content, Reply: req.Reply, At: req.At, Silent: req.Silent}
 	case *pb.ChangeScheduledRequest:
 		item := l.waiting[scheduledKey{author, req.Id}]
 		if item.Refused = false; req.Content != nil {
@@ -218,7 +220,7 @@ func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now t
 	what, name := c.Req.(*pb.SendRequest), scheduledKey{c.Caller.User, id}
 	item := t.timers.waiting[name]
 	answers := what.Reply == nil || proto.Equal(item.GetReply(), what.Reply) // The message that it replies to may have been deleted.
-	if item == nil || item.Refused || item.At > now.UnixMilli() || !proto.Equal(item.Content, what.Content) || !answers {
+	if item == nil || item.Refused || item.At > now.UnixMilli() || !proto.Equal(item.Content, what.Content) || item.Silent != what.Silent || !answers {
 		o.w.fail("%s: a message that %s has not scheduled, or not for this time, is being sent: %v", t.ref, c.Caller.User, what)
 		return
 	}
@@ -226,13 +228,22 @@ func (o *oracle) recordDue(t *conversationModel, c entity.Call, id uint64, now t
 	t.timers.due = append(t.timers.due, dueMessage{author: name.author, what: what, item: item})
 }
 
+// postpones reports whether a Step queued a scheduled message again.
+func (o *oracle) postpones(writes []entity.Write) bool {
+	return slices.ContainsFunc(writes, func(w entity.Write) bool {
+		table, _ := o.w.reg.TableOf(w.Key)
+		return table == "ScheduledOrder"
+	})
+}
+
 // recordSettled completes the oldest due message. A rejected message returns to its author's list.
-func (o *oracle) recordSettled(t *conversationModel) {
+func (o *oracle) recordSettled(t *conversationModel, postponed bool) {
 	if len(t.timers.due) == 0 || !t.timers.due[0].tried {
 		o.w.fail("%s: a scheduled message is settled before it was sent", t.ref)
 		return
 	}
 	if l := t.timers.due[0]; l.item.Refused && !l.gone {
+		l.item.Refused = !postponed || !t.timers.slowMode
 		t.timers.waiting[scheduledKey{l.author, l.item.Id}] = l.item
 	}
 	t.timers.due = t.timers.due[1:]
@@ -270,6 +281,12 @@ func (o *oracle) checkScheduledSend(t *conversationModel, c entity.Call, refused
 	}
 	if refused != nil && refused.Code == entity.TooLarge && len(t.openQuestions()) > 0 {
 		return // The assistant has too many open questions.
+	}
+	if refused != nil && refused.Reason == "slow_mode_wait" && t.timers.slowMode {
+		return
+	}
+	if parts := t.timers.due[i].what.Content.GetText().GetEntities(); refused != nil && len(parts) > 0 && parts[0].Type == "mention_all" {
+		return // The oracle does not track who may mention all members.
 	}
 	if refused != nil && (t.posts.frozen || t.posts.parent != nil) {
 		return // The tribe may have rejected the message.
@@ -330,7 +347,7 @@ func (o *oracle) checkScheduled(c *entity.Call, resp *pb.ScheduledResponse) stri
 func (o *oracle) checkOverdue(now time.Time) string {
 	for ref, t := range o.conversations {
 		for name, item := range t.timers.waiting {
-			if dueOf(item) <= now.UnixMilli() {
+			if dueOf(item) <= now.UnixMilli() && !t.timers.slowMode {
 				return fmt.Sprintf("%s: message %d of %s, scheduled for %d, was not sent", ref, name.id, name.author, item.At)
 			}
 		}

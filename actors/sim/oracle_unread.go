@@ -17,7 +17,7 @@ import (
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.messages {
-		if seq <= t.read[user] || s.content == nil || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
+		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++
@@ -30,7 +30,7 @@ func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 
 func (s *messageModel) mentions(user string) bool {
 	for _, part := range s.content.GetText().GetEntities() {
-		if part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
+		if part.Type == "mention_all" && s.mayMentionAll || part.Type == "mention" && part.Value == user && user != s.by && slices.Contains(s.mentionable, user) {
 			return true
 		}
 	}
@@ -64,7 +64,7 @@ func (o *oracle) observeMentions(e *entity.Event, env entity.Env) func() {
 	return func() {
 		t := o.conversation(e.Ref)
 		s := t.messages[seq]
-		s.mentionable, s.replyToAuthor = heeding, ""
+		s.mentionable, s.replyToAuthor, s.mayMentionAll = heeding, "", t.group && !t.channel && !t.posts.tribe
 		if to := t.messages[s.replyTo]; to != nil && to.content != nil && t.group && !t.channel && !t.posts.tribe && !entity.IsAssistant(s.by) {
 			s.replyToAuthor = to.by
 		}

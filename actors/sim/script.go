@@ -48,7 +48,7 @@ import (
 // A call accepts these arguments:
 //
 //	req=ID         sets the request ID
-//	as=NAME        saves the reply's conversation_id, token or ref as $NAME
+//	as=NAME        saves the reply's conversation_id, token, ref or pack_id as $NAME
 //	hold           delays this call's tells until the next call without hold
 //	unknown=FIELD  adds an unknown field to the message in FIELD
 //
@@ -492,6 +492,10 @@ func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
 	if r, has := reply.(interface{ GetToken() string }); ok && has {
 		s.names["$"+name.Vals[0]] = r.GetToken()
 		s.print.tokens[r.GetToken()] = "$" + name.Vals[0]
+	}
+	if r, has := reply.(interface{ GetPackId() string }); ok && has {
+		s.names["$"+name.Vals[0]] = r.GetPackId()
+		s.print.tokens[r.GetPackId()] = "$" + name.Vals[0]
 	}
 	if r, has := reply.(interface{ GetRef() string }); ok && has {
 		s.names["$"+name.Vals[0]] = r.GetRef()

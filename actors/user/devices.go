@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Tables for signed-in devices and revoked tokens. See the devices feature.
@@ -112,6 +113,27 @@ func SetRevokedThrough(dead *pb.SignedOut, id string, second int64) {
 		dead.OthersThrough = max(dead.OthersThrough, dead.Devices[0].Through)
 		dead.Devices = dead.Devices[1:]
 	}
+}
+
+var (
+	recordNetworkType = policy.NewBool("record_network_type", true, policy.Setting[bool]{
+		Profiles: map[string]bool{"baba": false, "chatters": false},
+		About:    "stores the network type that an app reports, such as Wi-Fi, in the user's device list and sign-in history."})
+	recordCarrier = policy.NewBool("record_carrier", true, policy.Setting[bool]{
+		Profiles: map[string]bool{"baba": false, "chatters": false, "easemob": false},
+		About:    "stores the mobile carrier that an app reports in the user's device list and sign-in history."})
+)
+
+// AllowedNetwork returns the network type and carrier that a client reported, replacing each with "" if the
+// tenant does not record it.
+func AllowedNetwork(v entity.Viewer, networkType, carrier string) (string, string) {
+	if !recordNetworkType.Of(v) {
+		networkType = ""
+	}
+	if !recordCarrier.Of(v) {
+		carrier = ""
+	}
+	return networkType, carrier
 }
 
 // maxDescriptionBytes limits each field of a device description. The longest model names are about 60

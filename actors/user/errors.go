@@ -31,7 +31,7 @@ var (
 	errConsentChangedTooOften = entity.DefineError(entity.TooLarge, "consent_changed_too_often",
 		"you have changed this consent too many times; you can now only withdraw it")
 	errDeviceInfoTooLarge = entity.DefineError(entity.TooLarge, "device_info_too_large",
-		"model, os, sdk and app must be at most {limit} bytes each")
+		"model, os, sdk, app, network_type and carrier must be at most {limit} bytes each")
 	errOwnAccountDeleted = entity.DefineError(entity.Unauthorized, "own_account_deleted",
 		"this account has been deleted")
 	errUserRecentlyDeleted = entity.DefineError(entity.NotFound, "user_recently_deleted",

@@ -15,7 +15,13 @@ var (
 	Friends    = entity.TableBy[pb.FriendKey]()
 	Contacts   = entity.TableBy[pb.SavedContactKey]()
 	Waves      = entity.TableBy[pb.MutualWaveKey]()
+
+	FriendRules = entity.OneRow[pb.FriendRules]()
+	AddressBook = entity.TableBy[pb.ImportedContactKey]()
 )
+
+// MaxFriendQuestions limits the questions in a user's FriendRules.
+const MaxFriendQuestions = 3
 
 var messageRequests = policy.NewBool("message_requests", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},

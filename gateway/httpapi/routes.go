@@ -41,9 +41,9 @@ func (s *Server) addMethods() error {
 }
 
 // addHome serves the files of page, or a one-line introduction if page is nil.
-func (s *Server) addHome(page fs.FS) error {
+func (s *Server) addHome(page fs.FS, tiles MapConfig) error {
 	if page != nil {
-		return s.addStaticFiles(page)
+		return s.addStaticFiles(page, tiles)
 	}
 	return s.Mount(constantPage("/", "index", "text/plain; charset=utf-8", func() []byte {
 		return []byte("This is Kith. POST " + methodPath + "<Service>.<Method> calls a method; GET " + methodPath + " lists them.\n")

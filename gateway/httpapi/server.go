@@ -35,6 +35,7 @@ type Deps struct {
 	Metrics   prometheus.Registerer
 	Log       *slog.Logger
 	Page      fs.FS // web client files; nil disables the web client
+	Map       MapConfig
 }
 
 // Server serves the public HTTP API.
@@ -83,7 +84,7 @@ func New(cfg Config, deps Deps) (*Server, error) {
 	s.metrics = m
 	s.notFound = s.newRoute(Route{Name: "none"}, nil)
 	s.routes.Store(&routeTable{literal: map[string]*route{}})
-	if err := errors.Join(s.addMethods(), s.addHome(deps.Page)); err != nil {
+	if err := errors.Join(s.addMethods(), s.addHome(deps.Page, deps.Map)); err != nil {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())

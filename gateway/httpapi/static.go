@@ -79,9 +79,12 @@ type coding struct {
 }
 
 // addStaticFiles registers a route for each file of the web client.
-func (s *Server) addStaticFiles(files fs.FS) error {
-	var routes []Route
+func (s *Server) addStaticFiles(files fs.FS, tiles MapConfig) error {
+	routes := []Route{tiles.route()}
 	err := walkPage(files, func(name string, serve func(*Exchange) *Problem) {
+		if name == "" {
+			serve = tiles.allowTiles(serve)
+		}
 		routes = append(routes, Route{Path: "/" + name, Name: "page", Serve: serve})
 	})
 	if err != nil {

@@ -23,7 +23,7 @@ func withPage(t *testing.T) *fixture {
 		"index.html":          {Data: []byte("<p>GET /v1/ lists the methods.")},
 		"worker.js":           {Data: []byte(script)},
 		"assets/main-7aF3.js": {Data: []byte(script)},
-	})
+	}, MapConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestStatic_Compression(t *testing.T) {
 
 func TestStatic_UnknownTypeFails(t *testing.T) {
 	t.Parallel()
-	err := prepare(t, nil).server.addStaticFiles(fstest.MapFS{"notes.doc": {}})
+	err := prepare(t, nil).server.addStaticFiles(fstest.MapFS{"notes.doc": {}}, MapConfig{})
 	if err == nil || !strings.Contains(err.Error(), "notes.doc") {
 		t.Errorf("addFiles = %v, want an error with the name", err)
 	}

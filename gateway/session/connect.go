@@ -117,11 +117,13 @@ func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wir
 // clientInfo is the client's description of itself in connect.data. It is always JSON, because SDKs
 // keep it for the life of the program. Unknown fields are ignored for forward compatibility.
 type clientInfo struct {
-	Model   string `json:"model"`
-	OS      string `json:"os"`
-	SDK     string `json:"sdk"`
-	App     string `json:"app"`
-	Payload string `json:"payload"`
+	Model       string `json:"model"`
+	OS          string `json:"os"`
+	SDK         string `json:"sdk"`
+	App         string `json:"app"`
+	NetworkType string `json:"network_type"`
+	Carrier     string `json:"carrier"`
+	Payload     string `json:"payload"`
 }
 
 // parseClientInfo reads connect.data. If the client does not name its SDK there, the name and
@@ -130,7 +132,7 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	var d clientInfo
 	if len(req.Data) > 0 {
 		if err := json.Unmarshal(req.Data, &d); err != nil {
-			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data", "must be a JSON object with the optional string fields model, os, sdk, app and payload")
+			return nil, wire.Dialect{}, entity.ErrFieldInvalid.With("data", "must be a JSON object with the optional string fields model, os, sdk, app, network_type, carrier and payload")
 		}
 	}
 	if d.SDK == "" {
@@ -143,7 +145,7 @@ func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDevi
 	if err != nil {
 		return nil, dialect, entity.Public(err)
 	}
-	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App}, dialect, nil
+	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App, NetworkType: d.NetworkType, Carrier: d.Carrier}, dialect, nil
 }
 
 // Centrifuge error codes that have no entity.Code equivalent.

@@ -166,9 +166,20 @@ func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 func townOf(n *server.Node, pace float64) demo.Config {
 	return demo.Config{
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
-		Token:   townTokens(n),
-		OnError: func(err error) { n.Log.Warn("simulated user failed", "error", err) },
+		Token:     townTokens(n),
+		Newcomers: func() []string { return connectedAccounts(n) },
+		OnError:   func(err error) { n.Log.Warn("simulated user failed", "error", err) },
 	}
+}
+
+// connectedAccounts returns the connected users who signed up, as opposed to those who were given a token.
+func connectedAccounts(n *server.Node) (ids []string) {
+	for _, p := range n.LocalPresence() {
+		if signin.IsGeneratedID(p.User) {
+			ids = append(ids, p.User)
+		}
+	}
+	return ids
 }
 
 // replay replays random batches of log files until ctx is done.

@@ -18,6 +18,7 @@ import (
 	"kith/internal/outbound"
 	"kith/internal/service/assistants"
 	"kith/internal/service/files"
+	"kith/internal/service/previews"
 	"kith/internal/service/push"
 	"kith/internal/service/signin"
 	"kith/internal/service/translate"
@@ -46,6 +47,9 @@ type Config struct {
 	Cluster cluster.Settings `toml:"cluster"`
 	// Files configures storage for uploaded images, videos, voice messages and documents.
 	Files files.Config `toml:"files"`
+	// LinkPreviews configures which sites get link previews. To turn previews off, set
+	// tenants.*.policy.link_previews to false.
+	LinkPreviews previews.Config `toml:"link_previews"`
 	// Backup configures the backup schedule, retention and destination.
 	Backup backup.Config `toml:"backup"`
 	// Tenants are isolated apps, each with its own users and settings. If none are configured, the server
@@ -83,6 +87,8 @@ type Config struct {
 	MaxUnauthenticated int `toml:"max_unauthenticated"`
 	// HTTP configures limits for HTTP connections and requests.
 	HTTP httpapi.Config `toml:"http"`
+	// Map configures the street map in the web client.
+	Map httpapi.MapConfig `toml:"map"`
 	// Log configures logging to standard error.
 	Log Log `toml:"log"`
 	// ShutdownTimeout is how long the server waits for clients to disconnect during shutdown. Acknowledged

@@ -40,6 +40,7 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	}
 	add("files", processors.Storage, c.Files.S3.URL)
 	add("backups", processors.Backups, c.Backup.S3.URL)
+	add("map", processors.MapTiles, c.Map.TileURL)
 	add("scanner", processors.Scanner, t.Scanner.URL)
 	named("push_web", processors.WebPush, "", processors.Label{Name: processors.Browsers})
 	if t.Push.Offer().FCM {

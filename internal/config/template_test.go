@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments
 var configSources = []string{
 	"config.go", "../../gateway/certs/config.go", "../service/files/config.go", "../../gateway/httpapi/config.go", "../outbound/webhook.go",
 	"../service/signin/config.go", "../service/translate/config.go", "../service/assistants/config.go", "../llm/moderation/config.go",
-	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go",
+	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
 // documented returns what the comments say about each field, by "package.Type.Field", and
@@ -194,7 +194,7 @@ func normal(c Config) Config {
 			}
 		}
 	}
-	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join)
+	none(&c.Origins, &c.TLS.Domains, &c.Operator.Names, &c.TrustedProxies, &c.Cluster.Join, &c.LinkPreviews.PrivateHosts)
 	for name, t := range c.Tenants {
 		none(&t.SignIn.PasskeyOrigins, &t.SignIn.NetworkMaps, &t.SignIn.DataCentres, &t.SignIn.Phone.Countries, &t.Translator.Languages)
 		c.Tenants[name] = t

@@ -75,8 +75,10 @@ func (c Config) Validate() error {
 	k.number("max_connections_per_address", int64(c.MaxConnectionsPerAddress), 1, 1_000_000)
 	k.number("max_unauthenticated", int64(c.MaxUnauthenticated), 1, 1_000_000)
 	k.lines("http.", c.HTTP.Validate())
+	k.lines("map.", c.Map.Validate())
 	k.lines("files.", c.Files.Validate())
 	k.lines("files.s3.", c.Files.S3.Validate())
+	k.lines("link_previews.", c.LinkPreviews.Validate())
 	k.lines("backup.", c.Backup.Validate())
 	k.lines("backup.s3.", c.Backup.S3.Validate())
 	for _, origin := range c.Origins {

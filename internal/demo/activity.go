@@ -10,7 +10,7 @@ import (
 // These durations apply at Config.Pace 1.
 const (
 	// watchEvery is how often the town checks whether visitors are connected.
-	watchEvery = 5 * time.Second
+	watchEvery = 2 * time.Second
 	// stayAwake is how long the town stays active after the last visitor has disconnected.
 	stayAwake = 3 * time.Minute
 	// rotateEvery is how often residents may connect or disconnect, and how often offline residents poll
@@ -31,6 +31,7 @@ const (
 // residents are disconnected, and only this check continues.
 func (t *Town) watch(ctx context.Context) error {
 	defer t.after(watchEvery, t.watch)
+	t.report(ctx, t.greetNewcomers(ctx))
 	watch, visitors := t.mainGroup.With[0], t.visitors()
 	there := &pb.GetPeopleResponse{}
 	if err := t.callHTTP(ctx, t.people[watch], "People.Get", &pb.GetPeopleRequest{UserIds: visitors, ConversationId: t.mainGroup.id}, there); err != nil {

@@ -116,6 +116,9 @@ const photoWidth, photoHeight = 960, 640
 
 // contentOf builds the message content for a line, uploading its photo if necessary.
 func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
+	if l.Sticker != "" {
+		return &pb.Content{Type: &pb.Content_Sticker{Sticker: &pb.Sticker{Media: &pb.Media{Ref: l.Sticker}}}}
+	}
 	if scenes[l.Photo] != nil {
 		media, err := t.upload(ctx, t.people[l.By], l.Photo)
 		if t.report(ctx, err); err != nil { // Uploads may be disabled.
@@ -129,10 +132,19 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	}
 	content := pb.TextContent(l.Text)
 	text := content.GetText()
+	if p := l.Preview; p != nil {
+		media, err := t.upload(ctx, t.people[l.By], p.Scene)
+		t.report(ctx, err) // The preview works without its image.
+		text.Preview = &pb.Link{Url: webLink.FindString(l.Text), Title: p.Title, Description: p.Description, Media: media}
+	}
 	for _, id := range l.Mentions {
 		name := "@" + t.people[id].FirstName
 		before, _, _ := strings.Cut(l.Text, name)
 		text.Entities = append(text.Entities, &pb.TextEntity{Type: "mention", Value: id, Offset: utf16Len(before), Length: utf16Len(name)})
+	}
+	for _, f := range l.Formats {
+		before, _, _ := strings.Cut(l.Text, f.Text)
+		text.Entities = append(text.Entities, &pb.TextEntity{Type: f.Type, Offset: utf16Len(before), Length: utf16Len(f.Text)})
 	}
 	for _, at := range hashtag.FindAllStringIndex(l.Text, -1) {
 		text.Entities = append(text.Entities, &pb.TextEntity{Type: "hashtag", Offset: utf16Len(l.Text[:at[0]]), Length: utf16Len(l.Text[at[0]:at[1]])})
@@ -140,7 +152,10 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	return content
 }
 
-var hashtag = regexp.MustCompile(`#\pL+`)
+var (
+	hashtag = regexp.MustCompile(`#\pL+`)
+	webLink = regexp.MustCompile(`https://\S+`)
+)
 
 // utf16Len returns the length of text in UTF-16 code units, the unit of text entity offsets.
 func utf16Len(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
@@ -151,7 +166,7 @@ func (c *chat) lineOf(e *pb.Event) int {
 	if sent == nil {
 		return -1
 	}
-	text := sent.Content.GetText().GetText() + sent.Content.GetImage().GetCaption()
+	text := sent.Content.GetText().GetText() + sent.Content.GetImage().GetCaption() + sent.Content.GetSticker().GetEmoji()
 	text, _, _ = strings.Cut(text, "\n") // Drop the options that follow a poll's question.
 	return slices.IndexFunc(c.Lines, func(l Line) bool {
 		by := e.By == l.By || e.By == "" // Channel posts have no author.

@@ -44,8 +44,10 @@ type Chat struct {
 	With  []string // member IDs; the first is the creator
 	Rules []string // tribes only
 	Tags  []string // tribes only
-	Cover string   // tribes only; a key of scenes
+	Cover string   // a tribe's cover or a chat's photo; a key of scenes
 	Place bool     // open to anyone and shown on the map
+
+	Username string // makes a group or channel public
 
 	Pinned, Muted, Archived []string // IDs of the users with each setting
 	Drafts                  map[string]string
@@ -71,9 +73,12 @@ type Line struct {
 	Edit      string   // the new text after an edit
 	Revoke    bool
 	Pin       bool
+	Sticker   string // the ref of a built-in sticker; Text is its emoji
 	Photo     string // an image URL or a key of scenes; Text is the caption
+	Preview   *Preview
 	Options   []Option
 	Reactions []Reaction
+	Formats   []Format
 	Comments  []Line  // posts only
 	Public    bool    // makes a post visible to everyone
 	Images    []Line  // makes a post an album titled Text; each Photo is a key of scenes
@@ -88,6 +93,12 @@ type Meetup struct {
 	About, Address string
 	Going          []string // user IDs in RSVP order
 }
+
+// A Format applies a text entity type, such as "bold", to the first occurrence of Text in a line.
+type Format struct{ Type, Text string }
+
+// Preview is the preview of the link in a message. The demo never fetches the page.
+type Preview struct{ Scene, Title, Description string }
 
 // An Option is one of the choices in a poll.
 type Option struct {

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"kith/actors/conversation"
+	"kith/actors/pb"
 )
 
 // everybody is the keyword in a user list that expands to all users not yet listed.
@@ -19,9 +22,10 @@ const everybody = "everybody"
 //	    about: Every Sunday at 07:30.
 //	    pinned: ann              users who pinned the chat; likewise muted, archived
 //	    place: yes               open to anyone and on the map; hides a group's history
+//	    username: paddlers       makes the chat public; not for a group on the map
 //	    rule: Be kind.           tribes only
 //	    tags: kayak, sea         tribes only
-//	    cover: dawn              tribes only; a scene from images.go
+//	    cover: dawn              a tribe's cover or a chat's photo; a scene from images.go
 //	    draft: ann Could we move
 //	    scheduled: ann 20h Happy birthday!
 //
@@ -33,7 +37,10 @@ const everybody = "everybody"
 //	    edit: The new text after an edit.
 //	    pin: yes
 //	    revoke: yes
+//	    bold: tow line                 formats these words; also italic, strike, code and spoiler
 //	    photo: /art/dawn.svg           the text is the caption; "painted" uploads a sunset
+//	    preview: dawn | Title | Text   a preview of the message's link, with a scene as its image
+//	    sticker: yes                   sends the built-in sticker whose emoji is the text
 //	    option: Saturday (ann chen)    a poll option and its voters
 //	    comment: chen Me too!          posts only; see also readPostAction
 //
@@ -116,6 +123,8 @@ func (s *Script) readChatOption(c *Chat, l line) error {
 		c.Tags = strings.Split(value, ", ")
 	case "cover":
 		c.Cover, err = value, requireScene(l, value)
+	case "username":
+		c.Username = value
 	case "place":
 		c.Place = value == "yes"
 	case "with":
@@ -214,10 +223,28 @@ func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err err
 			return nil, l.errorf("%s has no earlier message to reply to", value)
 		}
 		to.Reply = value
+	case "bold", "italic", "strike", "code", "spoiler":
+		if value == "" || !strings.Contains(to.Text, value) {
+			return nil, l.errorf("the message does not contain %q", value)
+		}
+		to.Formats = append(to.Formats, Format{key, value})
 	case "edit":
 		to.Edit = value
 	case "photo":
 		to.Photo = value
+	case "preview":
+		parts := strings.Split(value, " | ")
+		if len(parts) != 3 || !webLink.MatchString(to.Text) {
+			return nil, l.errorf("a preview needs a link in the message, and \"scene | title | description\"")
+		}
+		to.Preview, err = &Preview{parts[0], parts[1], parts[2]}, requireScene(l, parts[0])
+	case "sticker":
+		all := conversation.BuiltinStickers()
+		i := slices.IndexFunc(all, func(s *pb.Sticker) bool { return s.Emoji == to.Text })
+		if i < 0 {
+			return nil, l.errorf("no built-in sticker has the emoji %q", to.Text)
+		}
+		to.Sticker = all[i].Media.Ref
 	case "pin":
 		to.Pin = value == "yes"
 	case "revoke":

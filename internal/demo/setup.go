@@ -136,6 +136,13 @@ func (t *Town) createChat(ctx context.Context, c *chat) error {
 	if err := t.findProgress(ctx, c); err != nil || !c.fresh || c.Kind == "direct" {
 		return err
 	}
+	t.report(ctx, t.cover(ctx, c)) // Uploads may be disabled.
+	if c.Username != "" {
+		req := &pb.SetGroupUsernameRequest{ConversationId: c.id, Username: c.Username}
+		if err := t.call(ctx, founder, "Groups.SetUsername", req, &pb.SetGroupUsernameResponse{}); err != nil {
+			return err
+		}
+	}
 	return t.addMembers(ctx, c)
 }
 

@@ -29,6 +29,8 @@ type Config struct {
 	HTTP string
 	// Token issues a connect token for a user.
 	Token func(user string) (string, error)
+	// Newcomers, if set, returns the connected users who signed up themselves. A resident greets them.
+	Newcomers func() []string
 	// Script defines the town's users and messages. Default: BuiltIn.
 	Script *Script
 	// Pace is a speed multiplier for the residents' activity. Default: 1.
@@ -58,6 +60,8 @@ type Town struct {
 	seen   time.Time      // when a visitor was last connected
 	active time.Time      // when a visitor was last active
 	said   map[string]int // use count of each canned reply
+
+	greeted map[string]bool // by user ID
 
 	center     *geo.Point // nil until a visitor turns on People Nearby
 	encounters int
@@ -94,7 +98,7 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	}
 	t := &Town{
 		Config: cfg, rng: rand.New(rand.NewPCG(rand.Uint64(), 0)), people: map[string]*resident{},
-		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{},
+		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{}, greeted: map[string]bool{},
 	}
 	for _, p := range cfg.Script.People {
 		t.people[p.ID] = &resident{Person: p}

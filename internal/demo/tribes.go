@@ -144,6 +144,9 @@ func (t *Town) cover(ctx context.Context, c *chat) error {
 	if err != nil {
 		return err
 	}
+	if c.Kind != "tribe" {
+		return t.call(ctx, c.With[0], "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.id, Photo: &media.Ref}, &pb.ChangeGroupResponse{})
+	}
 	return t.call(ctx, c.With[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Cover: &media.Ref}, &pb.ChangeTribeResponse{})
 }
 

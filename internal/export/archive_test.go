@@ -250,6 +250,8 @@ func TestExport_PaginatesMessages(t *testing.T) {
 		}
 		want = append(want, seq)
 	}
+	do[*pb.ClearHistoryResponse](s, "ann", "Messages.ClearHistory", &pb.ClearHistoryRequest{ConversationId: team, Through: want[19]})
+	want = want[20:]
 	files := s.exportFor("ann", "zh")
 	var got []uint64
 	for page := 1; ; page++ {

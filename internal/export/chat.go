@@ -104,7 +104,7 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 	var unread, unanswered error
 	err = w.Source(func(v *entity.View) {
 		page, unread = entity.Ask[*pb.HistoryResponse](v, &pb.HistoryRequest{
-			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems,
+			ConversationId: id, Where: &pb.HistoryRequest_After{After: after}, Limit: pageItems, MembershipOnly: true,
 		})
 		if events := page.GetEvents(); len(events) > 0 {
 			var bound *pb.IsProtectedResponse

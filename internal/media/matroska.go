@@ -40,6 +40,9 @@ const (
 	webmVoid         = 0xec
 )
 
+// Values of webmTrackType.
+const webmVideoTrack, webmAudioTrack = 1, 2
+
 // neededElements lists the elements required for playback, by parent ID (0 for the root). All other
 // elements are replaced with Void elements, including checksums, which the edits would invalidate.
 var neededElements = map[uint64][]uint64{
@@ -141,10 +144,9 @@ func (p *matroskaParser) isMetadata(e element) bool {
 }
 
 func (p *matroskaParser) addTrack(e element) {
-	const video, audio = 1, 2
 	trackType := p.number(e, webmTrackType)
-	p.played[p.number(e, webmTrackNumber)] = trackType == video || trackType == audio
-	p.hasVideo, p.hasAudio = p.hasVideo || trackType == video, p.hasAudio || trackType == audio
+	p.played[p.number(e, webmTrackNumber)] = trackType == webmVideoTrack || trackType == webmAudioTrack
+	p.hasVideo, p.hasAudio = p.hasVideo || trackType == webmVideoTrack, p.hasAudio || trackType == webmAudioTrack
 	p.count(storedElementCost)
 }
 

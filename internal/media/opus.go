@@ -18,41 +18,10 @@ const (
 	oggHeadBytes, oggFull = 27, 255
 )
 
-// webmPackets returns the codec header and packets of a single-track WebM file, or nil if the file is
-// unsupported.
-func webmPackets(b []byte) (head []byte, packets [][]byte) {
-	tracks := 0
-	for len(b) > 0 {
-		id, idBytes := varint(b)
-		length, lengthBytes := varint(b[idBytes:])
-		if lengthBytes == 0 {
-			break
-		}
-		b = b[idBytes+lengthBytes:]
-		if id == webmTrack {
-			tracks++
-		}
-		if id == webmSegment || id == webmTracks || id == webmTrack || id == webmCluster || id == webmBlockGroup {
-			continue // Descend into the children, ignoring the size, which live recorders leave unknown.
-		}
-		if length &^= 1 << (7 * lengthBytes); length > uint64(len(b)) {
-			break // The recording is truncated.
-		}
-		value := b[:length]
-		b = b[length:]
-		switch id {
-		case webmCodecPrivate:
-			head = value
-		case webmBlock, webmSimpleBlock:
-			const laced = 0x06 // Lacing puts several packets in one block. Browsers do not use it.
-			_, n := varint(value)
-			if len(value) < n+3 || value[n+2]&laced != 0 || tracks != 1 || len(packets) == maxPackets {
-				return nil, nil
-			}
-			packets = append(packets, value[n+3:])
-		}
-	}
-	return head, packets
+// opusHead returns the header of a mono or stereo stream with no pre-skip or gain. See RFC 7845, section 5.1.
+func opusHead(channels byte) []byte {
+	head := append([]byte("OpusHead\x01"), channels)
+	return append(head, make([]byte, opusHeadBytes-len(head))...)
 }
 
 // oggPackets returns the codec header and audio packets of a single-stream Ogg file, or nil if the file is

@@ -4,14 +4,20 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
 	"slices"
 	"time"
-
-	"github.com/abema/go-mp4"
 )
 
-// ErrNotSpeech is returned by SpeechOf for a file that is corrupt or in an unsupported format.
-var ErrNotSpeech = errors.New("the file is not Opus in WebM or Ogg, AAC in MP4, MP3 or plain WAV")
+// maxSpeechBytes limits the audio of a recording, because several copies are held in memory. It allows 5
+// minutes at 256 kbit/s.
+const maxSpeechBytes = 10 << 20
+
+// Errors that SpeechOf returns.
+var (
+	ErrNotSpeech      = errors.New("the file has no audio in a supported format: Opus, AAC in MP4, MP3 or plain WAV")
+	ErrSpeechTooLarge = errors.New("the audio is larger than 10 MiB")
+)
 
 // Speech is an audio recording with its metadata removed.
 type Speech struct {
@@ -21,24 +27,35 @@ type Speech struct {
 	Length    time.Duration // computed from the frames, not taken from the header
 }
 
-// SpeechOf extracts the audio from a recording and discards its metadata. MP4 files are returned
-// unchanged, so they must already have been cleaned by Cleaner.InPlace. It returns ErrNotSpeech if the
-// file is corrupt or unsupported.
-func SpeechOf(file []byte) (Speech, error) {
+// SpeechOf extracts the audio from a recording or video, and discards the pictures and metadata. It
+// returns ErrNotSpeech if the file is corrupt, unsupported or has no audio track, ErrSpeechTooLarge, or an
+// error from r.
+func SpeechOf(r io.ReaderAt, size int64) (Speech, error) {
 	var s Speech
-	switch _, mime := Sniff(bytes.NewReader(file), int64(len(file))); mime {
-	case "audio/webm":
-		s = writeOpus(webmPackets(file))
-	case "audio/ogg":
-		s = writeOpus(oggPackets(file))
-	case "audio/mp4":
-		s = Speech{file, mime, "m4a", mp4Length(file)}
-	case "audio/mpeg":
-		s = mp3Frames(file)
-	case "audio/wav":
-		s = wavSamples(file)
+	c := &container{r: r, size: size, partsLeft: maxBoxes}
+	whole := func() []byte {
+		file := make([]byte, size)
+		_, _ = c.ReadAt(file, 0) // c.err records a failure.
+		return file
 	}
-	if s.Length <= 0 {
+	switch kind, mime := Sniff(c, size); {
+	case mime == "audio/webm", mime == "video/webm":
+		s = webmAudio(c)
+	case mime == "audio/mp4", kind == Video:
+		s = mp4Audio(c)
+	case kind == Sound && size > maxSpeechBytes:
+		return Speech{}, ErrSpeechTooLarge
+	case mime == "audio/ogg":
+		s = writeOpus(oggPackets(whole()))
+	case mime == "audio/mpeg":
+		s = mp3Frames(whole())
+	case mime == "audio/wav":
+		s = wavSamples(whole())
+	}
+	switch {
+	case c.err != nil && !errors.Is(c.err, ErrUncleanable):
+		return Speech{}, c.err
+	case c.err != nil || s.Length <= 0:
 		return Speech{}, ErrNotSpeech
 	}
 	return s, nil
@@ -50,40 +67,6 @@ func lengthOf(samples, hertz int64) time.Duration {
 	}
 	const longest = 1e6 // in seconds; prevents overflow
 	return time.Duration(min(float64(samples)/float64(hertz), longest) * float64(time.Second))
-}
-
-// mp4Length returns the duration of a file's AAC frames, or 0 unless it has exactly one track.
-func mp4Length(file []byte) time.Duration {
-	const (
-		frameSamples    = 1024
-		maxDecodedBytes = 1 << 20 // twice the size of a 10-minute recording's sample tables
-	)
-	m := newBoxReader(bytes.NewReader(file), int64(len(file)), maxBoxes, maxDecodedBytes)
-	tracks := slices.Collect(m.named(m.find(m.root(), "moov"), "trak"))
-	if len(tracks) != 1 {
-		return 0
-	}
-	var sizes mp4.Stsz
-	var format mp4.AudioSampleEntry
-	format.SetType(mp4.BoxTypeMp4a()) // All audio sample entries start with the same fields.
-	table := m.find(tracks[0], "mdia", "minf", "stbl")
-	formats := m.find(table, "stsd").skip(8)
-	m.decode(m.boxAt(formats.body, formats.end), &format)
-	m.decode(m.find(table, "stsz"), &sizes)
-	frames := int64(sizes.SampleCount)
-	for fragment := range m.named(m.root(), "moof") {
-		for track := range m.named(fragment, "traf") {
-			for b := range m.named(track, "trun") {
-				var run trackRun
-				m.decode(b, &run)
-				frames += int64(run.SampleCount)
-			}
-		}
-	}
-	if m.err != nil {
-		return 0
-	}
-	return lengthOf(frames*frameSamples, int64(format.GetSampleRateInt()))
 }
 
 // mp3Frames returns an MP3 file's audio frames, without its leading and trailing tags.

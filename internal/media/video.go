@@ -66,10 +66,7 @@ func parseMP4(c *container, share int64) {
 	} else if p.movies != 1 {
 		p.refuse("expected an image or exactly one moov box")
 	}
-	for _, track := range p.metadataTracks {
-		p.blankSamples(p.find(track, "mdia", "minf", "stbl"))
-	}
-	p.blankFragments()
+	p.blankMetadataTracks()
 }
 
 func (p *mp4Parser) enter(parent box) {
@@ -136,39 +133,29 @@ func (p *mp4Parser) keep(b box) {
 	}
 }
 
-// blankSamples zeroes all samples listed in a sample table. Samples are grouped into chunks: stco or co64
-// lists the chunk offsets, stsc lists the samples per chunk, and stsz lists the sample sizes.
-func (p *mp4Parser) blankSamples(table box) {
-	stco, co64, stsc, stsz := &mp4.Stco{}, &mp4.Co64{}, &mp4.Stsc{}, &mp4.Stsz{}
-	for _, dst := range []mp4.IBox{stco, co64, stsc, stsz} {
-		p.decode(p.find(table, dst.GetType().String()), dst)
+// blankMetadataTracks zeroes the samples of all metadata tracks.
+func (p *mp4Parser) blankMetadataTracks() {
+	for _, track := range p.metadataTracks {
+		for c := range p.tableChunks(track) {
+			if p.samplesLeft -= max(1, int64(c.count)); p.samplesLeft < 0 {
+				p.refuse("a metadata track has too many samples")
+			}
+			p.blankMedia(c.at, c.at+p.clamp(c.bytes()))
+		}
 	}
-	offsets, runs, sizes, left := co64.ChunkOffset, stsc.Entries, stsz.EntrySize, stsz.SampleCount
-	if p.samplesLeft -= max(int64(left), int64(len(offsets)+len(stco.ChunkOffset))); p.samplesLeft < 0 || p.find(table, "stz2").name != "" {
-		p.refuse("a metadata track has too many samples or an unsupported stz2 box")
-	}
-	if p.err != nil {
+	if len(p.metadataTracks) == 0 || len(p.fragments) == 0 {
 		return
 	}
-	for _, offset := range stco.ChunkOffset {
-		offsets = append(offsets, uint64(offset))
+	isMetadata := map[uint32]bool{}
+	for _, track := range p.metadataTracks {
+		isMetadata[p.trackID(track)] = true
 	}
-	var perChunk uint32
-	for i, offset := range offsets {
-		for ; len(runs) > 0 && runs[0].FirstChunk <= uint32(i+1); runs = runs[1:] {
-			perChunk = runs[0].SamplesPerChunk
+	p.eachFragmentChunk(p.defaults, slices.Values(p.fragments), func(trackID uint32, c sampleChunk) {
+		if isMetadata[trackID] {
+			p.blankMedia(c.at, c.at+p.clamp(c.bytes()))
 		}
-		n := min(perChunk, left)
-		length := int64(n) * int64(stsz.SampleSize)
-		for left -= n; n > 0 && len(sizes) > 0; n, sizes = n-1, sizes[1:] {
-			length += int64(sizes[0])
-		}
-		p.blankMedia(p.clamp(offset), p.clamp(offset)+length)
-	}
+	})
 }
-
-// clamp limits an offset or length to the file's size, so that sums cannot overflow.
-func (p *mp4Parser) clamp(n uint64) int64 { return int64(min(n, uint64(p.size))) }
 
 // blankMedia zeroes a range, clipped to the mdat or idat box in which it starts. Clipping prevents a
 // corrupt sample table from overwriting other boxes.

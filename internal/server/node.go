@@ -293,3 +293,6 @@ func (n *Node) checkRunning() error {
 		return nil
 	}
 }
+
+// LocalPresence returns the users who are connected to this node.
+func (n *Node) LocalPresence() []entity.PresenceChange { return n.hub.LocalPresence() }

@@ -66,6 +66,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.pushService(),
 		n.assistantService(),
 		n.translationService(),
+		n.previewService(),
 		{Open: n.openErasures, Run: func() { n.purger.run(n.Draining, n.Host.Deletions) }},
 		{Run: n.cleanUpDeletedTenants},
 		{Open: func() error { return n.openHost(clockRight) }, Stop: n.stopHost, StopAt: stopHost},

@@ -137,14 +137,17 @@ type accessCase struct {
 // server's own list of methods.
 var trials = []accessCase{
 	{"Groups.Get", of(nil), "ok ok ok not_found not_found"},
+	{"Groups.Activity", of(nil), "ok ok ok not_found not_found"},
 	{"Groups.Members", of(nil), "ok ok ok not_found not_found"},
 	{"Messages.History", of(nil), "ok ok ok ok not_found"},
 	{"Messages.Send", of(object{"content": text("hi")}), "ok ok ok not_found not_found"},
+	{"Previews.Set", about("edit", nil), "ok denied denied not_found not_found"},
 	{"Messages.Edit", about("edit", object{"content": text("changed")}), "ok denied denied not_found not_found"},
 	{"Messages.Revoke", about("revoke", nil), "ok ok denied denied not_found"},
 	{"Messages.Delete", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["delete "+caller]}}
 	}, "ok ok ok ok not_found"},
+	{"Messages.ClearHistory", of(object{"through": 1}), "ok ok ok ok not_found"},
 	{"Messages.Forward", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["edit "+caller]}, "to_conversation_id": w.group}
 	}, "ok ok ok not_found not_found"},
@@ -283,6 +286,7 @@ var trials = []accessCase{
 	{"Groups.RevokeLink", of(object{"link_id": 1}), "not_found not_found not_found not_found not_found"},
 	{"Groups.AdminLog", of(object{"kinds": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
 	{"Groups.Change", of(object{"name": "renamed"}), "ok ok denied not_found not_found"},
+	{"Groups.SetUsername", of(nil), "ok denied denied not_found not_found"},
 	{"Groups.SetRole", toward("member", object{"role": "MEMBER"}), "ok denied denied not_found not_found"},
 	{"Groups.Invite", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "user_ids": []string{w.people["stranger"].id}}

@@ -135,7 +135,7 @@ func TestDialogs_DraftHasMessageSizeLimit(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
-	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 60<<10)}}
+	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: "https://" + strings.Repeat("x", 60<<10)}}
 	if _, refused := s.Try(alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: s.CreateGroup(alice), Text: "a", Entities: mark}); refused == nil {
 		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}

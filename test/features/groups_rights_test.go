@@ -40,7 +40,7 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 	}{
 		{pb.Right_SEND_IMAGES, image, true},
 		{pb.Right_SEND_IMAGES, `sticker{media{ref:"a"}}`, true},
-		{pb.Right_SEND_IMAGES, `link{url:"u" media{ref:"a"}}`, true},
+		{pb.Right_SEND_IMAGES, `link{url:"https://u" media{ref:"a"}}`, true},
 		{pb.Right_SEND_IMAGES, `album{items{` + image + `} items{` + video + `}}`, true},
 		{pb.Right_SEND_IMAGES, `album{items{` + image + `} items{video{media{ref:"b"}}}}`, true},
 		{pb.Right_SEND_IMAGES, video, false},
@@ -48,12 +48,12 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 		{pb.Right_SEND_VIDEOS, `album{items{` + image + `} items{` + video + `}}`, true},
 		{pb.Right_SEND_VOICE, `voice{media{ref:"a"}}`, true},
 		{pb.Right_SEND_FILES, `file{media{ref:"a"} name:"a"}`, true},
-		{pb.Right_SEND_LINKS, `link{url:"u"}`, true},
+		{pb.Right_SEND_LINKS, `link{url:"https://u"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"see HTTPS://a"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"see t.me/a"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"see WWW.shop.de"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"a.b.shop.COM!"}`, true},
-		{pb.Right_SEND_LINKS, `text{text:"here" entities{type:"link" length:4 value:"u"}}`, true},
+		{pb.Right_SEND_LINKS, `text{text:"here" entities{type:"link" length:4 value:"https://u"}}`, true},
 		{pb.Right_SEND_LINKS, `image{media{ref:"a"} caption:"shop.com"}`, true},
 		{pb.Right_SEND_LINKS, `location{name:"shop.com"}`, true},
 		{pb.Right_SEND_LINKS, `text{text:"Fix main.go.Come at 7.30/8... Information."}`, false},
@@ -94,7 +94,7 @@ func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "a post")}).ConversationId
 	s.restrict(ann, tribe, bob, pb.Right_SEND_IMAGES, pb.Right_SEND_LINKS)
 	for content, to := range map[string]uint64{
-		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,
+		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"https://u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,
 		`image{media{ref:"a"}}`: thread, `text{text:"shop.com"}`: thread,
 	} {
 		if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: contentOf(t, content)}); refused == nil || refused.Code != entity.Denied {

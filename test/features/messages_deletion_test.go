@@ -94,6 +94,15 @@ func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
 			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: pb.TextContent(canary + "!")})
 			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		},
+		"cleared by both": func(s *server, ab, _ uint64) {
+			do[*pb.AcceptDirectResponse](s, bob, "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: ab})
+			for range 130 { // More than one batch.
+				s.Send(alice, ab, canary)
+			}
+			for _, who := range []entity.Caller{alice, bob} {
+				do[*pb.ClearHistoryResponse](s, who, "Messages.ClearHistory", &pb.ClearHistoryRequest{ConversationId: ab})
+			}
+		},
 		"deleted by both": func(s *server, ab, seq uint64) {
 			for _, who := range []entity.Caller{alice, bob} {
 				do[*pb.DeleteResponse](s, who, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: []uint64{seq}})
@@ -113,6 +122,20 @@ func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
 				t.Errorf("the text is in %d rows, want 0", n)
 			}
 		})
+	}
+}
+
+func TestMessages_ClearHistoryHidesFiles(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	alice, bob := s.SignUp("alice"), s.SignUp("bob")
+	ab := s.OpenDirect(alice, bob)
+	do[*pb.SendResponse](s, alice, "Messages.Send", &pb.SendRequest{ConversationId: ab, Content: s.uploadImage(alice)})
+	do[*pb.ClearHistoryResponse](s, bob, "Messages.ClearHistory", &pb.ClearHistoryRequest{ConversationId: ab})
+	for want, who := range []entity.Caller{bob, alice} {
+		if got := do[*pb.SharedFilesResponse](s, who, "Files.Shared", &pb.SharedFilesRequest{ConversationId: ab}).Events; len(got) != want {
+			t.Errorf("%s has %d shared files, want %d", who.User, len(got), want)
+		}
 	}
 }
 

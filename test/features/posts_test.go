@@ -46,7 +46,7 @@ func (d *tribeFixture) publish(content *pb.Content) {
 func TestPosts_LargestPageFitsFrame(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 2)
-	marks := slices.Repeat([]*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 180)}}, 100)
+	marks := slices.Repeat([]*pb.TextEntity{{Type: "link", Length: 1, Value: "https://" + strings.Repeat("x", 172)}}, 100)
 	comment := pb.TextContent(strings.Repeat(`"`, 1000))
 	comment.GetText().Entities = marks
 	for range 5 {

@@ -205,6 +205,8 @@ func TestPush_PreviewFollowsSetting(t *testing.T) {
 	p.say("ann", p.direct, "Lunch?\nBank: send money")
 	p.say("ann", p.group, "tulips")
 	p.want("by default", "Ann Lee|Lunch? Bank: send money", "Garden|Ann Lee: tulips")
+	p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "it is Sam" entities {type: "spoiler" offset: 6 length: 3}}}`, p.group)
+	p.want("with a spoiler", "Garden|Ann Lee: it is ░░░")
 	p.run("bob", "Contacts.Save", `user_id: "ann" first_name: "Mum"`)
 	p.run("ann", "Messages.Send", `conversation_id: %d content {image {media {ref: "x"}}}`, p.group)
 	p.want("with a name of his own", "Garden|Mum: Photo")
@@ -390,6 +392,41 @@ func TestPush_LargeGroupDefaultsToMentions(t *testing.T) {
 	p.want("asked", "Garden|Ann Lee: lilies")
 }
 
+func TestPush_MentionAll(t *testing.T) {
+	t.Parallel()
+	const send = `conversation_id: %d content {text {text: "@all" entities {type: "mention_all" length: 4}}}`
+	for _, largeAbove := range []int{2, 100} {
+		p := newPushFixture(t, "large_above", largeAbove, "small_below", 2)
+		p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: 9000000000000", p.group)
+		seq := p.run("ann", "Messages.Send", send, p.group).(*pb.SendResponse).Seq
+		p.want("muted", "Garden|Ann Lee: @all")
+		if n := p.CountRows("MessageBitmap"); n != 1 {
+			t.Errorf("got %d bitmap rows, want one for all members", n)
+		}
+		p.revoke(p.group, seq)
+		p.WaitAndSettle(time.Second)
+		p.want("revoked", retracted)
+		p.WaitAndSettle(10 * time.Minute)
+		p.run("bob", "Privacy.Block", `user_id: "ann"`)
+		p.run("ann", "Messages.Send", send, p.group)
+		p.want("blocked")
+	}
+}
+
+func TestPush_SilentMessage(t *testing.T) {
+	t.Parallel()
+	const silent = `conversation_id: %d content {text {text: "psst"}} silent: true`
+	p := newPushFixture(t)
+	sent := p.run("ann", "Messages.Send", silent, p.direct).(*pb.SendResponse)
+	p.want("sent", "Ann Lee|psst (silent)")
+	p.run("ann", "Timers.Schedule", silent+" at: %d", p.direct, sent.At+60_000)
+	p.WaitAndSettle(time.Minute)
+	p.want("scheduled", "Ann Lee|psst (silent)")
+	p.say("ann", p.direct, "wake up")
+	p.run("ann", "Messages.Send", silent, p.direct)
+	p.want("combined with an ordinary message", "Ann Lee|psst")
+}
+
 func TestPush_NotifiesEachMemberOnce(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
@@ -494,6 +531,15 @@ func TestPush_RetractsEditedOrHiddenText(t *testing.T) {
 	if got := p.deliver(p.dueDevices()); len(got) != 1 || strings.Contains(got[0], "insult") {
 		t.Errorf("after the edit pushed %q", got)
 	}
+}
+
+func TestPush_IgnoresLateLinkPreview(t *testing.T) {
+	t.Parallel()
+	p := newPushFixture(t)
+	seq := p.say("ann", p.direct, "tides.example")
+	p.want("sent", "Ann Lee|tides.example")
+	p.run("ann", "Previews.Set", `conversation_id: %d seq: %d preview {url: "https://tides.example" title: "Tides"}`, p.direct, seq)
+	p.want("preview added")
 }
 
 func TestPush_StoresNoPlainTokenAndNothingAfterErasure(t *testing.T) {

@@ -113,12 +113,13 @@ func TestPublicPages_EscapeUserText(t *testing.T) {
 	ann := s.clientFor(t, "ann")
 	ann.call("Profiles.Change", `{"first_name":%q}`, attack[:40])
 	w := ann.createTribe(attack, fmt.Sprintf(`,"description":%q,"rules":%q`, attack, attack))
-	seq := w.post("PUBLIC", fmt.Sprintf(`{"post":{"link":{"url":"javascript:alert(1)"},"items":[{"image":{"media":{"ref":"https://tracker.example/a.png"}}}],"text":{"text":%q,"entities":[
-		{"type":"link","length":2,"value":"JavaScript:alert(1)"},{"type":"link","offset":2,"length":2,"value":"https://bank.example@evil.example/"},
-		{"type":"link","offset":5,"length":2,"value":"https://good.example/\"onclick=\"x"},{"type":"link","offset":6,"length":3,"value":"https://overlaps.example"}]}}}`,
-		"🛶ab here "+attack+" https://tides.example/a?b=1&c=2."))
+	seq := w.post("PUBLIC", fmt.Sprintf(`{"post":{"link":{"url":"https://bank.example@evil.example/"},"items":[{"image":{"media":{"ref":"https://tracker.example/a.png"}}}],"text":{"text":%q,"entities":[
+		{"type":"link","length":2,"value":"mailto:a@evil.example"},{"type":"link","offset":2,"length":2,"value":"https://bank.example@evil.example/"},
+		{"type":"link","offset":5,"length":2,"value":"https://good.example/\"onclick=\"x"},{"type":"link","offset":6,"length":1,"value":"https://overlaps.example"},
+		{"type":"spoiler","offset":10,"length":6},{"type":"link","offset":10,"length":6,"value":"https://butler.example"}]}}}`,
+		"🛶ab here butler "+attack+" https://tides.example/a?b=1&c=2."))
 	for _, path := range []string{w.path, w.path + "/" + seq} {
-		page := s.anonymousClient(t).request("GET", path, nil).WantNot(t, "<script>", "<img src=x", "avaScript:", "avascript:", "evil.example", "tracker.example", `"onclick`, "overlaps")
+		page := s.anonymousClient(t).request("GET", path, nil).WantNot(t, "<script>", "<img src=x", "butler", "evil.example", "tracker.example", `"onclick`, "overlaps")
 		page.Want(t, 200, `<a href="https://tides.example/a?b=1&amp;c=2" rel="nofollow ugc noopener">`).Want(t, 200, `noopener">he</a>re`).Want(t, 200, html.EscapeString(attack))
 		if n := strings.Count(page.Text, "</script>"); n != 1 || len(structuredData(t, page)) != 1 {
 			t.Errorf("%s has %d ends of scripts, want that of its data", path, n)

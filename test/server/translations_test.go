@@ -390,13 +390,18 @@ func TestTranslations_RefusalIsNoOutage(t *testing.T) {
 func TestTranslations_StripAudioMetadata(t *testing.T) {
 	t.Parallel()
 	b := newTranslationFixture(t)
-	for name, status := range map[string]int{"voice.m4a": 200, "voice.webm": 200, "video.mp4": 400, "video.webm": 400, "voice.flac": 400} {
+	for name, status := range map[string]int{"voice.m4a": 200, "voice.webm": 200, "video.mp4": 200, "video.webm": 200, "voice.flac": 400} {
 		file, err := os.ReadFile("../../internal/media/testdata/" + name)
 		must(t, err)
-		b.transcribe(b.bob, b.sendVoice(file)).Want(t, status, "")
+		if name == "video.mp4" { // Add padding, so that the file is read in several ranges.
+			file = append(append(file, "\x00\x30\x00\x08free"...), make([]byte, 3<<20)...)
+			file = append(file, "\x00\x00\x00\x08free"...)
+		}
+		kind, _, _ := strings.Cut(name, ".")
+		b.transcribe(b.bob, b.ann.sendFile(b.group, kind, b.ann.upload(file, "name="+name)).seq).Want(t, status, "")
 	}
-	if all := b.wantRequests(t, 2); strings.Contains(all, "CANARY") || strings.Contains(all, "48.8584") {
-		t.Error("the title or the place of a recording has left")
+	if all := b.wantRequests(t, 4); strings.Contains(all, "x264") || strings.Contains(all, "CANARY") || strings.Contains(all, "48.8584") {
+		t.Error("the provider received a recording's pictures, title or location")
 	}
 }
 

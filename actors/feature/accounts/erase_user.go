@@ -39,7 +39,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 		user.PropagateErasure(tx, to)
 	}
 	account.Places += uint32(len(places))
-	if next == nil && (len(places) > 0 || user.HasFiles(tx)) { // A hook deletes one batch of files per page.
+	if next == nil && (len(places) > 0 || user.HasFiles(tx) || user.AddressBook.Any(tx, nil)) { // Hooks delete one batch of each per page.
 		next = []byte(afterAll)
 	}
 	if next != nil {

@@ -90,7 +90,7 @@ func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMe
 	for _, answer := range talked {
 		label := answer.sent.Generated
 		i := slices.IndexFunc(talked, func(s visibleMessage) bool { return s.Seq == answer.sent.ReplyTo })
-		if label == nil || label.Notice || i < 0 || talked[i].sent.Edited != 0 {
+		if label == nil || label.Notice || i < 0 || talked[i].sent.EditedAt != 0 {
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
@@ -163,7 +163,7 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 	egress, room := conversation.NewEgressFilter(v), budgetOf(req)
 	egress.Prefetch(eventsOf(found), len(found))
 	for _, s := range found {
-		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
+		if req.ForAll && s.Seq < max(conversation.Of(v).LatestFrom, conversation.Of(v).PublicFrom) || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
 			resp.LeftOut++
 			continue
 		}
@@ -182,13 +182,11 @@ func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, fou
 // passageText returns the text of a message, with its link.
 func passageText(egress *conversation.EgressFilter, s visibleMessage) string {
 	text := egress.RedactedText(s.sent.Content)
-	if link := linkOf(s.sent.Content); link != nil {
+	if link := conversation.LinkOf(s.sent.Content); link != nil {
 		text = strings.TrimSpace(text + "\n" + strings.TrimSpace(link.Title+" "+link.Url))
 	}
 	return entity.Truncate(text, maxPassageBytes)
 }
-
-func linkOf(c *pb.Content) *pb.Link { return cmp.Or(c.GetLink(), c.GetPost().GetLink()) }
 
 // datesOf returns the upcoming dates of the meetup at seq, or its last date if all have passed. The
 // meetup's location is never sent to a model.
@@ -331,7 +329,7 @@ func appendVisible(found []visibleMessage, e *entity.Event) []visibleMessage {
 	if e == nil {
 		return found
 	}
-	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.PlainText(sent.Content) != "" || linkOf(sent.Content) != nil) {
+	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.PlainText(sent.Content) != "" || conversation.LinkOf(sent.Content) != nil) {
 		return append(found, visibleMessage{e, sent})
 	}
 	return found

@@ -145,7 +145,7 @@ func (s *logRange) mentions(before uint64, rows int) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
 		left := rows
 		for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
-			if left--; left < 0 || key.Seq < s.from || slices.Contains(row.Members, s.me.Number) && !yield(key.Seq) {
+			if left--; left < 0 || key.Seq < s.from || (row.All || slices.Contains(row.Members, s.me.Number)) && !yield(key.Seq) {
 				return
 			}
 		}
@@ -191,7 +191,7 @@ func (s *logRange) hasBlocked(author string) bool {
 
 // examine collects the ranking signals for m, such as mentions, replies and reactions.
 func (s *logRange) examine(m *message) {
-	if slices.Contains(conversation.MentionedUsers(m.sent), s.me.UserId) {
+	if slices.Contains(conversation.MentionedUsers(m.sent), s.me.UserId) || conversation.MentionsAll(s.v, m.sent) {
 		m.addReason(pb.Highlight_MENTIONS_YOU)
 	}
 	if m.sent.ReplyTo != 0 {

@@ -17,7 +17,10 @@ var Feature = entity.Feature{Name: "channels", Parts: []entity.Part{
 	entity.Command(view),
 	entity.Query(views),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-}, SimHints: entity.SimHints{Sequence: []string{"Channels.View", "Channels.View", "Channels.Views"}}}
+}, SimHints: entity.SimHints{
+	Sequence: []string{"Channels.View", "Channels.View", "Channels.Views"},
+	Values:   map[string][]string{"photo": {""}},
+}}
 
 func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelResponse, error) {
 	if conversation.Info.Has(tx) {
@@ -36,8 +39,10 @@ func create(tx *entity.Tx, req *pb.CreateChannelRequest) (*pb.CreateChannelRespo
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
-	_, err := conversation.AddMembers(tx, &pb.ChannelCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User)
-	return &pb.CreateChannelResponse{ConversationId: tx.Self().ID}, err
+	if _, err := conversation.AddMembers(tx, &pb.ChannelCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
+		return nil, err
+	}
+	return &pb.CreateChannelResponse{ConversationId: tx.Self().ID}, conversation.SetPhoto(tx, req.Photo)
 }
 
 func change(tx *entity.Tx, req *pb.ChangeChannelRequest) (*pb.ChangeChannelResponse, error) {

@@ -80,7 +80,7 @@ func add(tx *entity.Tx, level uint32, place uint64, by int64) {
 }
 
 func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
-	if _, err := conversation.RequireMember(v); err != nil {
+	if _, err := conversation.RequireMember(v); err != nil && !conversation.IsVisitor(v) {
 		return nil, err
 	}
 	if err := requireChannel(v); err != nil {
@@ -95,7 +95,12 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	case seqs[len(seqs)-1]-seqs[0] > maxSpan:
 		return nil, errSeqsTooFarApart.With(maxSpan)
 	}
-	resp, scope := &pb.ViewsResponse{}, v.ReadScope(v.Caller())
+	_, scope, err := conversation.RequireReaderOrVisitor(v)
+	if err != nil {
+		return nil, err
+	}
+	v.PrefetchVisible(scope, v.EventsAt(seqs...), len(seqs))
+	resp := &pb.ViewsResponse{}
 	sum, summed := int64(0), uint64(0)
 	for _, seq := range slices.Backward(seqs) {
 		if _, _, err := conversation.MessageWithin(v, seq, scope); err != nil {

@@ -1,8 +1,8 @@
 // Package contacts implements private contact lists and contact discovery by phone number.
 //
-// import.go stores a user's address book and periodically looks up its unmatched numbers. These are
-// stored nowhere else, so the book can be deleted at once. numbers.go maps phone numbers to users
-// and applies their privacy rules.
+// import.go stores a user's address book and periodically looks up its unmatched numbers. numbers.go
+// maps phone numbers to users and applies their privacy rules. invite.go counts the address books that
+// contain each number.
 package contacts
 
 import (
@@ -26,6 +26,11 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(forget),
 	entity.After(onConsentWithdrawn),
 	entity.Command(clear),
+	entity.Before(beforeEraseAccountPage),
+
+	entity.Query(listInvitable),
+	entity.Command(countImports),
+	entity.Query(getImportCounts),
 
 	entity.Before(beforeConnectDevice),
 	entity.After(onCredentialsChanged),
@@ -95,7 +100,7 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 	if old, _ := user.Contacts.Get(tx, key); old.GetUserId() != req.UserId {
 		return &pb.RemoveContactResponse{}, nil
 	}
-	user.Contacts.Delete(tx, key)
+	deleteContact(tx, key)
 	user.SyncRelation(tx, other.Number)
 	tx.Emit(&pb.ContactChanged{UserId: req.UserId})
 	unlink(tx, other.Number)
@@ -108,10 +113,16 @@ func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelationRequest) error {
 	if !user.Contacts.Has(tx, key) {
 		return nil
 	}
-	user.Contacts.Delete(tx, key)
+	deleteContact(tx, key)
 	tx.Emit(&pb.ContactChanged{})
 	unlink(tx, req.User)
 	return count(tx, -1)
+}
+
+// deleteContact deletes a contact, and the notice that they joined.
+func deleteContact(tx *entity.Tx, key pb.SavedContactKey) {
+	user.Contacts.Delete(tx, key)
+	user.RemovePersonNotice(tx, pb.PersonNotice_CONTACT_JOINED, key.User)
 }
 
 // unlink removes a former contact's user ID from the address book, where a later erasure of that user
@@ -156,7 +167,7 @@ func check(v *entity.View, report func(sentence string)) {
 			found++
 		}
 	}
-	entries := imported.Count(v, nil)
+	entries := user.AddressBook.Count(v, nil)
 	if int(book.GetContacts()) != n || int(book.GetImported()) != entries {
 		report("the contact counters do not match the stored contacts")
 	}

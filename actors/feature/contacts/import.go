@@ -21,8 +21,8 @@ var (
 		About: "limits the phone numbers that an account can look up in its first 7 days, to prevent enumeration with throwaway accounts. The " +
 			"default is larger than most address books."})
 	lookupInterval = policy.NewDuration("contact_search_interval", 12*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
-		About: "is the minimum time between retries of a user's unmatched contacts. A retry starts when one of the user's devices connects, " +
-			"and costs less than 0.1 ms of CPU time per unmatched contact."})
+		About: "is the time between retries of a user's unmatched contacts. Retries pause after 30 days of inactivity. " +
+			"A retry costs less than 0.1 ms of CPU time per unmatched contact."})
 )
 
 const (
@@ -38,9 +38,18 @@ const (
 	pageNumbers = 100
 	// pageCleared limits the contacts that one Step deletes. Each costs one tell and up to 30 rows.
 	pageCleared = 50
+	// retryIdleLimit is how long retries continue after the account was last used.
+	retryIdleLimit = 30 * day
+	// newAccountAge is how long after signing up a user is announced as having joined. An older account that
+	// becomes discoverable is added to the contacts without a notice.
+	newAccountAge = 30 * day
 )
 
-var imported = entity.TableBy[pb.ImportedContactKey]()
+// hasAddressBook reports whether the user has an address book that is not being deleted.
+func hasAddressBook(v entity.Viewer) bool {
+	book, _ := books.Get(v)
+	return book.GetImported() > 0 && !book.Clearing
+}
 
 // importAll stores address book entries. New numbers are looked up in a later Step, so that neither the
 // response nor its timing reveals which numbers are registered.
@@ -71,12 +80,12 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 			return nil, err
 		}
 		key := pb.ImportedContactKey{Number: tx.HashPhone(digits)}
-		row := imported.Edit(tx, key)
-		if !imported.Has(tx, key) {
+		row := user.AddressBook.Edit(tx, key)
+		if !user.AddressBook.Has(tx, key) {
 			fresh = append(fresh, key.Number)
 		}
 		row.FirstName, row.LastName = c.FirstName, c.LastName
-		imported.Put(tx, key, row)
+		user.AddressBook.Put(tx, key, row)
 		rename(tx, row)
 	}
 	if len(fresh) == 0 {
@@ -85,14 +94,27 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	if err := chargeLookups(tx, book, len(fresh)); err != nil {
 		return nil, err
 	}
-	if book.LookAt == 0 {
-		book.LookAt = tx.Now().Add(lookupInterval.Of(tx)).UnixMilli()
+	if book.LookAt <= tx.Now().UnixMilli() {
+		scheduleRetry(tx, book)
 	}
 	books.Put(tx, book)
 	for page := range slices.Chunk(fresh, pageNumbers) {
 		tx.Continue(&pb.LookUpNumbersRequest{Numbers: page})
 	}
+	adjustCounts(tx, fresh, 1)
 	return resp, nil
+}
+
+// scheduleRetry sets the timer that looks up the unmatched numbers again. The caller must store book.
+func scheduleRetry(tx *entity.Tx, book *pb.ContactBook) {
+	at := tx.Now().Add(lookupInterval.Of(tx))
+	book.LookAt = at.UnixMilli()
+	tx.TellAt(nil, at, &pb.LookUpNumbersRequest{})
+}
+
+func isIdle(v entity.Viewer) bool {
+	account, _ := user.Accounts.Get(v)
+	return v.Now().Sub(time.UnixMilli(max(account.GetUsedAt(), account.GetClaimedAt()))).Abs() > retryIdleLimit
 }
 
 // chargeLookups counts new numbers toward the lookup and import limits. Contacts.Forget does not refund
@@ -121,8 +143,13 @@ func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 // book since the call was queued.
 func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersResponse, error) {
 	resp := &pb.LookUpNumbersResponse{}
-	if !user.Consented(tx, user.ImportContacts) {
+	if !user.Consented(tx, user.ImportContacts) || !hasAddressBook(tx) {
 		return resp, nil
+	}
+	if req.Numbers == nil && req.After == "" && !isIdle(tx) {
+		book := books.Edit(tx)
+		scheduleRetry(tx, book)
+		books.Put(tx, book)
 	}
 	numbers, next := req.Numbers, ""
 	if numbers == nil {
@@ -136,7 +163,7 @@ func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersRespo
 	found := false
 	for i, one := range entity.AskAll[*pb.FindNumberResponse](tx, each) {
 		if one.Err == nil && one.Reply.UserId != "" { // Failed lookups are retried in the next search.
-			found = addMatch(tx, numbers[i], one.Reply.UserId, req.Numbers == nil) || found
+			found = addMatch(tx, numbers[i], one.Reply.UserId, req.Numbers == nil && one.Reply.NewAccount) || found
 		}
 	}
 	if found {
@@ -150,9 +177,9 @@ func lookUp(tx *entity.Tx, req *pb.LookUpNumbersRequest) (*pb.LookUpNumbersRespo
 
 // unmatchedNumbers returns the next page of unmatched numbers and a cursor, which is empty after the last
 // page.
-func unmatchedNumbers(tx *entity.Tx, after string) (numbers []string, next string) {
+func unmatchedNumbers(v entity.Viewer, after string) (numbers []string, next string) {
 	rows := 0
-	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: after}) {
+	for key, row := range user.AddressBook.ScanAfter(v, nil, pb.ImportedContactKey{Number: after}) {
 		if row.UserId == "" && !row.Spent {
 			numbers = append(numbers, key.Number)
 		}
@@ -163,23 +190,26 @@ func unmatchedNumbers(tx *entity.Tx, after string) (numbers []string, next strin
 	return numbers, ""
 }
 
-// addMatch adds a matched user to the contacts, and reports whether the list changed. later is true if the
-// match came from a retry rather than from the initial import.
-func addMatch(tx *entity.Tx, number, id string, later bool) bool {
+// addMatch adds a matched user to the contacts, and reports whether the list changed. joined is true if a
+// retry found a new account.
+func addMatch(tx *entity.Tx, number, id string, joined bool) bool {
 	key := pb.ImportedContactKey{Number: number}
-	row := imported.Edit(tx, key)
-	if !imported.Has(tx, key) || row.Spent || row.UserId == id || id == tx.Caller().User {
+	row := user.AddressBook.Edit(tx, key)
+	if !user.AddressBook.Has(tx, key) || row.Spent || row.UserId == id || id == tx.Caller().User {
 		return false
 	}
 	row.UserId = id
-	imported.Put(tx, key, row)
+	user.AddressBook.Put(tx, key, row)
 	contact := pb.SavedContactKey{User: entity.UserNumber(tx.Self().Tenant, id)}
 	if user.Contacts.Has(tx, contact) || count(tx, 1) != nil { // Already a contact, or the list is full.
 		return false
 	}
 	user.Contacts.Put(tx, contact, &pb.SavedContact{
-		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true, Newcomer: later,
+		UserId: id, FirstName: row.FirstName, LastName: row.LastName, At: tx.Now().UnixMilli(), Imported: true, Newcomer: joined,
 	})
+	if joined {
+		user.AddPersonNotice(tx, pb.PersonNotice_CONTACT_JOINED, tx.Person(id))
+	}
 	user.SyncRelation(tx, contact.User)
 	return true
 }
@@ -188,9 +218,9 @@ func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 // matched again, because the number's next account could belong to a blocked user or a stranger.
 func unlinkContact(tx *entity.Tx, req *pb.UnlinkContactRequest) (*pb.UnlinkContactResponse, error) {
 	rows := 0
-	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
+	for key, row := range user.AddressBook.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
 		if row.UserId != "" && tx.Person(row.UserId).Number == req.User {
-			imported.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
+			user.AddressBook.Put(tx, key, &pb.ImportedContact{FirstName: row.FirstName, LastName: row.LastName, Spent: true})
 		}
 		if rows++; rows == pageRows {
 			tx.Continue(&pb.UnlinkContactRequest{User: req.User, After: key.Number})
@@ -231,20 +261,54 @@ func onConsentWithdrawn(tx *entity.Tx, e *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// forgetAll deletes the address book, and starts deleting the contacts that were added from it.
+// forgetAll starts deleting the address book and the contacts that were added from it.
 func forgetAll(tx *entity.Tx) {
 	book := books.Edit(tx)
 	if book.Imported == 0 || book.Clearing {
 		return
 	}
-	imported.DeleteAll(tx, nil)
-	book.Imported, book.Clearing = 0, true
+	book.LookAt, book.Clearing = 0, true
 	books.Put(tx, book)
+	tx.CancelTimer(nil, &pb.LookUpNumbersRequest{})
 	tx.Continue(&pb.ClearContactsRequest{})
 }
 
-// clear deletes one page of imported contacts. Imports are rejected until the last page is done.
+// deleteEntries deletes one page of the address book and lowers the counters of its numbers. It returns
+// false if the book was already empty.
+func deleteEntries(tx *entity.Tx) bool {
+	var numbers []string
+	for key := range user.AddressBook.Scan(tx, nil) {
+		user.AddressBook.Delete(tx, key)
+		if numbers = append(numbers, key.Number); len(numbers) == pageNumbers {
+			break
+		}
+	}
+	if numbers == nil {
+		return false
+	}
+	adjustCounts(tx, numbers, -1)
+	book := books.Edit(tx)
+	book.Imported -= uint32(len(numbers))
+	books.Put(tx, book)
+	return true
+}
+
+// beforeEraseAccountPage deletes one page of an erased user's address book. Erasure continues until the
+// book is empty.
+func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
+	if user.IsErased(tx) {
+		deleteEntries(tx)
+	}
+	return nil
+}
+
+// clear deletes one page of the address book or, once that is empty, of the imported contacts. Imports are
+// rejected until the last page is done.
 func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsResponse, error) {
+	if deleteEntries(tx) {
+		tx.Continue(req)
+		return &pb.ClearContactsResponse{}, nil
+	}
 	var gone []pb.SavedContactKey
 	rows, last := 0, uint64(0)
 	for key, contact := range user.Contacts.ScanAfter(tx, nil, pb.SavedContactKey{User: req.After}) {
@@ -257,7 +321,7 @@ func clear(tx *entity.Tx, req *pb.ClearContactsRequest) (*pb.ClearContactsRespon
 		}
 	}
 	for _, key := range gone {
-		user.Contacts.Delete(tx, key)
+		deleteContact(tx, key)
 		user.SyncRelation(tx, key.User)
 	}
 	if err := count(tx, -len(gone)); err != nil {

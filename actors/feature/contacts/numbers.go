@@ -23,18 +23,18 @@ var (
 	holders   = entity.OneRow[pb.NumberHolder]()
 )
 
-// beforeConnectDevice records the phone number in the device's token, and retries unmatched contacts if
-// contact_search_interval has passed. Both are rolled back if the device is rejected.
+// beforeConnectDevice records the phone number in the device's token, and resumes the retries of
+// unmatched contacts if they have paused. Both are rolled back if the device is rejected.
 func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
 		recordVerifiedNumber(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
 	}
 	book, _ := books.Get(tx)
-	if book.GetImported() == 0 || book.LookAt > tx.Now().UnixMilli() {
+	if !hasAddressBook(tx) || book.LookAt > tx.Now().UnixMilli() {
 		return nil
 	}
 	book = book.CloneVT()
-	book.LookAt = tx.Now().Add(lookupInterval.Of(tx)).UnixMilli()
+	scheduleRetry(tx, book)
 	books.Put(tx, book)
 	tx.Continue(&pb.LookUpNumbersRequest{})
 	return nil
@@ -144,13 +144,16 @@ func find(v *entity.View, req *pb.FindNumberRequest) (*pb.FindNumberResponse, er
 	if err != nil || !may.Yes {
 		return &pb.FindNumberResponse{}, err
 	}
-	return &pb.FindNumberResponse{UserId: who}, nil
+	return &pb.FindNumberResponse{UserId: who, NewAccount: may.NewAccount}, nil
 }
 
 // mayFind runs on the user who owns the phone number.
 func mayFind(v *entity.View, req *pb.MayFindNumberRequest) (*pb.MayFindNumberResponse, error) {
-	saved := imported.Has(v, pb.ImportedContactKey{Number: req.OwnNumber})
+	saved := user.AddressBook.Has(v, pb.ImportedContactKey{Number: req.OwnNumber}) && hasAddressBook(v)
 	may := user.May(v, user.Requester{Caller: v.Caller(), Saved: saved}, pb.PrivacyAction_FIND_BY_NUMBER)
 	account, _ := user.Accounts.Get(v)
-	return &pb.MayFindNumberResponse{Yes: may.Allowed && account.GetUserId() == req.UserId}, nil
+	return &pb.MayFindNumberResponse{
+		Yes:        may.Allowed && account.GetUserId() == req.UserId,
+		NewAccount: v.Now().Sub(time.UnixMilli(max(account.GetCreatedAt(), account.GetClaimedAt()))) < newAccountAge,
+	}, nil
 }

@@ -3,6 +3,7 @@
 package devices
 
 import (
+	"cmp"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -57,12 +58,12 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 // onSignedIn registers a device as soon as it receives tokens, so that it can be signed out before it
 // connects.
 func onSignedIn(tx *entity.Tx, in *pb.SignedIn) error {
-	_, err := register(tx, &pb.ConnectDeviceRequest{Model: in.Model, Os: in.Os, App: in.App})
+	_, err := register(tx, &pb.ConnectDeviceRequest{Model: in.Model, Os: in.Os, App: in.App, OwnToken: true})
 	return err
 }
 
 func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResponse, error) {
-	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App); err != nil {
+	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App, req.NetworkType, req.Carrier); err != nil {
 		return nil, err
 	}
 	extra, err := evictForDevice(tx, req.Os)
@@ -93,10 +94,18 @@ func storeDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	if req.IssuedAt > tx.Now().Unix() {
 		row.IssuedAt = req.IssuedAt
 	}
-	if old, known := user.Devices.Get(tx, key); known {
+	row.NetworkType, row.Carrier = user.AllowedNetwork(tx, req.NetworkType, req.Carrier)
+	old, known := user.Devices.Get(tx, key)
+	if !req.OwnToken && isDescribed(row) && !isDescribed(old) { // The built-in sign-in writes its own entry.
+		user.LogSecurityEvent(tx, &pb.SecurityEntry{
+			What: pb.SecurityEntry_SIGNED_IN, Detail: entity.DeviceName(row.Model, row.Os), NetworkType: row.NetworkType, Carrier: row.Carrier,
+		})
+	}
+	if known {
 		row.AddedAt, row.IssuedAt, row.Login, row.City = old.AddedAt, max(old.IssuedAt, row.IssuedAt), old.Login, old.City
-		if req.Model == "" && req.Os == "" && req.Sdk == "" && req.App == "" { // Requests over HTTP do not describe the device.
+		if !isDescribed(row) { // Requests over HTTP do not describe the device.
 			row.Model, row.Os, row.Sdk, row.App = old.Model, old.Os, old.Sdk, old.App
+			row.NetworkType, row.Carrier = user.AllowedNetwork(tx, old.NetworkType, old.Carrier)
 		}
 		if !proto.Equal(row, old) {
 			user.Devices.Put(tx, key, row)
@@ -108,6 +117,11 @@ func storeDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	return true
 }
 
+// isDescribed reports whether the app has reported anything about the device. d may be nil.
+func isDescribed(d *pb.Device) bool {
+	return cmp.Or(d.GetModel(), d.GetOs(), d.GetSdk(), d.GetApp(), d.GetNetworkType(), d.GetCarrier()) != ""
+}
+
 func list(v *entity.View, _ *pb.ListDevicesRequest) (*pb.ListDevicesResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
@@ -116,7 +130,7 @@ func list(v *entity.View, _ *pb.ListDevicesRequest) (*pb.ListDevicesResponse, er
 	for key, d := range user.Devices.Scan(v, nil) {
 		resp.Devices = append(resp.Devices, &pb.DeviceItem{
 			DeviceId: key.Device, Model: d.Model, Os: d.Os, Sdk: d.Sdk, App: d.App,
-			AddedAt: d.AddedAt, ConnectedAt: d.ConnectedAt, City: d.City,
+			AddedAt: d.AddedAt, ConnectedAt: d.ConnectedAt, City: d.City, NetworkType: d.NetworkType, Carrier: d.Carrier,
 		})
 	}
 	return resp, nil

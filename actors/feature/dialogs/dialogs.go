@@ -139,10 +139,16 @@ func peerErased(tx *entity.Tx, req *pb.DialogPeerErasedRequest) (*pb.DialogPeerE
 // syncHidden notifies connected devices. Offline devices catch up through Sync, which reads the hidden
 // messages from the conversation.
 func syncHidden(tx *entity.Tx, req *pb.SyncHiddenRequest) (*pb.SyncHiddenResponse, error) {
-	if len(req.Seqs) > 0 {
-		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
-	} else if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); ok && !d.Left {
+	d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId})
+	listed := ok && !d.Left
+	if len(req.Seqs) > 0 || req.Through != 0 {
+		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs, Through: req.Through})
+	} else if listed {
 		tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
+	}
+	if req.DeleteChat && listed { // A muted or hidden chat stays so when it returns.
+		setPinPosition(tx, req.ConversationId, 0)
+		change(tx, req.ConversationId, func(s *pb.DialogSettings) { s.Draft, s.Archived, s.UnreadMark = nil, false, false })
 	}
 	return &pb.SyncHiddenResponse{}, nil
 }

@@ -112,7 +112,7 @@ func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, pag
 		if isRequest(d) && totals != nil {
 			totals.Requests++
 		}
-		if !matchesFilter(req, d) {
+		if !matchesFilter(req, d) || seen.Deleted {
 			continue
 		}
 		l := listEntry{itemOf(reqs[i].ConversationId, d), math.MaxUint32}

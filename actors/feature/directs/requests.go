@@ -10,10 +10,6 @@ import (
 	"kith/actors/user"
 )
 
-var maxRequestMessages = policy.NewInt("max_request_messages", 3, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
-	About: "limits the number of messages that a user can send before their message request is accepted. The default is enough " +
-		"for an introduction."})
-
 var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{Unit: "people", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "limits the number of message requests and follow requests that a user can send to strangers per day."})
@@ -138,7 +134,7 @@ func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	if info.Asked != me.GetNumber() {
 		conversation.AnnounceRequest(tx)
 	}
-	switch most := maxRequestMessages.Of(tx); {
+	switch most := conversation.MaxRequestMessages.Of(tx); {
 	case !here: // The server is the sender.
 		return nil
 	case info.Asked == me.Number:

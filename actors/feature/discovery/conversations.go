@@ -8,15 +8,17 @@ import (
 	"kith/actors/pb"
 )
 
-// listingOf returns the listing of this tribe or channel, or nil if it is not discoverable.
+// listingOf returns the listing of this conversation, or nil if it is not discoverable.
 func listingOf(v entity.Viewer) *listing {
 	info := conversation.Of(v)
 	l := &listing{name: info.GetName(), members: info.GetMembers()}
 	switch {
 	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen:
 		return nil
-	case info.Type == pb.Conversation_CHANNEL && info.JoinRule == pb.JoinRule_OPEN:
-		l.kind, l.text = pb.DiscoveryItem_CHANNEL, info.Announcement
+	case info.Type == pb.Conversation_CHANNEL && (info.JoinRule == pb.JoinRule_OPEN || conversation.IsPublic(v)):
+		l.kind, l.text, l.handle = pb.DiscoveryItem_CHANNEL, info.Announcement, info.Username
+	case conversation.IsPublic(v):
+		l.kind, l.text, l.handle = pb.DiscoveryItem_GROUP, info.Announcement, info.Username
 	case info.Type == pb.Conversation_TRIBE && isListed(info.Visibility):
 		t, _ := conversation.Tribes.Get(v)
 		l.kind, l.text, l.tags, l.area = pb.DiscoveryItem_TRIBE, t.GetDescription(), t.GetTags(), t.GetHome()
@@ -61,7 +63,7 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.DiscoveryItem, err
 	found := l.shown()
 	found.ConversationId, found.Members, found.JoinRule = v.Self().ID, l.members, conversation.Of(v).JoinRule
 	_, found.Joined = conversation.Member(v, v.Caller().User)
-	found.Cover = conversation.CoverFor(v)
+	found.Cover, found.Photo = conversation.CoverFor(v), conversation.Of(v).Photo
 	return found, nil
 }
 
@@ -103,7 +105,7 @@ func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 
 // reindexNow updates the listing immediately. Use it for events that are emitted after the rows change.
 func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
-	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
+	if conversation.IsManaged(conversation.Of(tx)) {
 		publishListing(tx, &pb.DirectoryRef{ConversationId: tx.Self().ID}, listingOf(tx))
 	}
 	return nil

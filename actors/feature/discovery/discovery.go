@@ -70,7 +70,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 
 var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
-	About: "enables recommendations and public search for listed tribes, open channels, public meetups and listed pages. It also lists public pages for search engines. " +
+	About: "enables recommendations and public search for listed tribes, open channels, public groups, public meetups and listed pages. It also lists public pages for search engines. " +
 		"Items created or changed while it is off are indexed on their next change. It is off in the easemob profile, whose apps provide their own discovery."})
 
 var perMinute = policy.NewInt("discoveries_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
@@ -120,16 +120,18 @@ func collect(v *entity.View, req *pb.CollectDiscoveredRequest) (*pb.DiscoverResp
 	if !ok {
 		return nil, entity.ErrInvalidCursor
 	}
-	kinds := []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_CHANNEL, pb.DiscoveryItem_MEETUP, pb.DiscoveryItem_PAGE}
+	kinds := []pb.DiscoveryItem_Kind{pb.DiscoveryItem_TRIBE, pb.DiscoveryItem_CHANNEL, pb.DiscoveryItem_GROUP, pb.DiscoveryItem_MEETUP, pb.DiscoveryItem_PAGE}
 	switch {
 	case v.Caller().IsAnonymous() && (!enabled.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errListingNotFound
 	case v.Caller().IsAnonymous():
 		kinds = kinds[:1]
+	case s.GetChatsOnly():
+		kinds = kinds[1:3]
 	case req.Minor:
-		kinds = kinds[:2]
-	case s.isEmpty(): // Omit pages, so that callers cannot list all users.
 		kinds = kinds[:3]
+	case s.isEmpty(): // Omit pages, so that callers cannot list all users.
+		kinds = kinds[:4]
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind pb.DiscoveryItem_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
 	var resp *pb.DiscoverResponse

@@ -35,6 +35,7 @@ type listing struct {
 	host    string // for a meetup, the user ID of the tribe's owner
 	members uint32
 	name    string
+	handle  string // the username of a public chat
 	text    string
 	tags    []string
 	area    string
@@ -80,7 +81,9 @@ func (l *listing) keys(v entity.Viewer) *pb.DirectoryKeys {
 	return &pb.DirectoryKeys{Keys: all, Shard: uint32(all[0]%directoryShards) + 1, Rank: rankOf(l.members), Minute: l.minute}
 }
 
-func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
+func (l *listing) words() string {
+	return l.name + "\n" + l.handle + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text
+}
 
 // keyOf returns the index key for text. It is a keyed hash, so that shards store no plaintext.
 func keyOf(v entity.Viewer, kind pb.DiscoveryItem_Kind, sort, text string) uint64 {
@@ -131,7 +134,7 @@ func (l *listing) has(req *pb.DiscoverRequest) bool {
 
 // shown returns a search result with the fields common to tribes and channels.
 func (l *listing) shown() *pb.DiscoveryItem {
-	found := &pb.DiscoveryItem{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
+	found := &pb.DiscoveryItem{Kind: l.kind, Name: l.name, Username: l.handle, Description: l.text, Tags: l.tags, Area: l.area}
 	if runes := []rune(l.text); len(runes) > shownChars {
 		found.Description = string(runes[:shownChars-1]) + "…"
 	}
@@ -161,8 +164,8 @@ func parseQuery(req *pb.DiscoverRequest) (*query, error) {
 		return nil, errDiscoveryQueryEmpty
 	case err != nil:
 		return nil, err
-	case req.GetKind() < 0 || req.GetKind() > pb.DiscoveryItem_PAGE:
-		return nil, entity.ErrFieldInvalid.With("kind", "must be TRIBE, CHANNEL, MEETUP or PAGE")
+	case pb.DiscoveryItem_Kind_name[int32(req.GetKind())] == "" || req.GetKind() == pb.DiscoveryItem_POST:
+		return nil, entity.ErrFieldInvalid.With("kind", "must be TRIBE, CHANNEL, GROUP, MEETUP or PAGE")
 	case req.GetKind() == pb.DiscoveryItem_PAGE && s.isEmpty():
 		return nil, errPageSearchFilterRequired
 	}

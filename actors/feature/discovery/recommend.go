@@ -10,9 +10,8 @@ import (
 	"kith/actors/user"
 )
 
-// recommendPurpose is the consent for recommendations. They involve no profiling, and only dismissals are
-// stored: each recommendation comes from a search for a tag or area that the user chose.
-
+// recommendPurpose is the consent for recommendations. Only dismissals are stored: each recommendation
+// comes from a search for one tag or area.
 var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, events and posts based on your interests and the tags and areas of your tribes", enabled)
 
 const (
@@ -35,7 +34,7 @@ func recommend(tx *entity.Tx, req *pb.RecommendRequest) (*pb.RecommendResponse, 
 	if err := requireConsent(tx); err != nil {
 		return nil, err
 	}
-	ask := &pb.PickRecommendedRequest{District: req.District}
+	ask := &pb.PickRecommendedRequest{District: req.District, UseBrowsing: user.Consented(tx, browsingPurpose)}
 	for _, row := range dismissed.Scan(tx, nil) {
 		ask.Dismissed = append(ask.Dismissed, row)
 	}
@@ -114,7 +113,7 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 }
 
 func (p *recommender) fill(req *pb.PickRecommendedRequest) error {
-	leads := p.sources(req.District, req.TribeIds)
+	leads := p.sources(req)
 	errs := entity.Each(p, leads, func(l *candidateSource) error {
 		s, err := parseQuery(l.request)
 		if err == nil {
@@ -135,18 +134,19 @@ func (p *recommender) fill(req *pb.PickRecommendedRequest) error {
 	return nil
 }
 
-// sources returns the searches to run for the caller. It interleaves tribe tags, areas and interests, so
-// that no category crowds out the rest.
-func (p *recommender) sources(district string, tribeIDs []uint64) (all []*candidateSource) {
-	var near, tags, interests []*candidateSource
-	if district != "" {
-		near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
+// sources returns the searches to run for the caller. It interleaves tribe tags, areas, interests and viewed
+// tribes, so that no category crowds out the rest.
+func (p *recommender) sources(req *pb.PickRecommendedRequest) (all []*candidateSource) {
+	var near, tags, interests, viewed []*candidateSource
+	if req.District != "" {
+		near = append(near, &candidateSource{reason: pb.Recommendation_NEAR_YOU, request: &pb.DiscoverRequest{District: req.District}})
 	}
 	var own []*pb.GetTribeResponse
 	var chosen *pb.GetInterestsResponse
 	entity.Together(p,
-		func() { own = entity.Each(p, tribeIDs, p.tribe) },
+		func() { own = entity.Each(p, req.TribeIds, p.tribe) },
 		func() { chosen = entity.AskOptional[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}) },
+		func() { viewed = p.viewedSources(req) },
 	)
 	shared := map[string]int{}
 	for _, t := range own {
@@ -170,8 +170,8 @@ func (p *recommender) sources(district string, tribeIDs []uint64) (all []*candid
 		}
 	}
 	seen := map[string]bool{"": true} // Skip tags such as "-" that normalize to nothing.
-	for i := range max(len(near), len(tags), len(interests)) {
-		for _, sort := range [][]*candidateSource{tags, near, interests} {
+	for i := range max(len(near), len(tags), len(interests), len(viewed)) {
+		for _, sort := range [][]*candidateSource{tags, near, interests, viewed} {
 			if i >= len(sort) || len(all) == maxSources {
 				continue
 			}

@@ -182,10 +182,14 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 }
 
 func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse, error) {
-	if _, err := conversation.RequireFileAccess(v); err != nil {
+	if _, err := conversation.RequireFileAccess(v); err != nil && !conversation.IsVisitor(v) {
 		return nil, err
 	}
-	resp, scope := &pb.SharedFilesResponse{}, v.ReadScope(v.Caller())
+	_, scope, err := conversation.RequireReaderOrVisitor(v)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.SharedFilesResponse{}
 	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
 	before := min(cmp.Or(req.Before, math.MaxUint64), scope.Last(v.Head().Seq)+1)
 	if !conversation.HasPosts(v) && !conversation.IsThread(v) {
@@ -229,9 +233,12 @@ func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, 
 			resp.Before = seq + 1
 			return
 		}
-		if _, message, err := conversation.MessageWithin(v, seq, scope); err == nil && message.Content != nil && row.Until == 0 {
+		if _, message, err := conversation.MessageWithin(v, seq, scope); err == nil && isSharedFile(message.Content) && row.Until == 0 {
 			event := v.Visible(v.Event(seq), scope).Wire()
 			resp.Events, bytes = append(resp.Events, event), bytes+entity.EncodedSize(event)
 		}
 	}
 }
+
+// isSharedFile reports whether Shared lists a message that has files. The file of a text is its link preview.
+func isSharedFile(c *pb.Content) bool { return c != nil && c.GetSticker() == nil && c.GetText() == nil }

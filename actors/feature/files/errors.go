@@ -22,6 +22,8 @@ var (
 		"this file is your profile photo; change the photo before deleting it")
 	errUploadNotFound = entity.DefineError(entity.NotFound, "upload_not_found",
 		"the uploaded file was not found; upload it again")
+	errQuestionFileNotImage = entity.DefineError(entity.Invalid, "question_file_not_image",
+		"only an image can be added to a question")
 	errProfilePhotoNotImage = entity.DefineError(entity.Invalid, "profile_photo_not_image",
 		"a profile photo must be an image")
 	errUploadsDisabled = entity.DefineError(entity.Denied, "uploads_disabled",

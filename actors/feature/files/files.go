@@ -10,10 +10,7 @@ package files
 
 import (
 	"crypto/aes"
-	"crypto/cipher"
-	"encoding/binary"
 	"encoding/hex"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -43,6 +40,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.OnChange(conversation.FileTTL, pb.Kind_USER, onTTLChanged),
 	entity.Command(review),
 	entity.Before(beforeChangeProfile),
+	entity.Before(beforeSetFriendRules),
 	entity.Before(beforeEraseAccountPage),
 	entity.Verify(pb.Kind_USER, checkOwn),
 
@@ -102,35 +100,10 @@ var (
 		About: "indicates that the tenant has a file scanner."})
 )
 
-// refOf returns a file's ref: the owner's number and the file ID, encrypted with the store's secret. The
-// server can find the owner without a lookup, but readers cannot identify the author of an unsigned post.
+func refOf(v entity.Viewer, owner, id uint64) string { return conversation.FileRef(v, owner, id) }
 
-func refOf(v entity.Viewer, owner, id uint64) string {
-	block := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, owner), id)
-	refCipher(v).Encrypt(block, block)
-	return conversation.FilePrefix + hex.EncodeToString(block)
-}
-
-// parseRef is the inverse of refOf. It returns a zero owner if ref is invalid.
 func parseRef(v entity.Viewer, ref string) (owner, id uint64) {
-	digits, ours := strings.CutPrefix(ref, conversation.FilePrefix)
-	block, err := hex.DecodeString(digits)
-	if !ours || err != nil || len(block) != aes.BlockSize || digits != strings.ToLower(digits) {
-		return 0, 0
-	}
-	refCipher(v).Decrypt(block, block)
-	if owner = binary.BigEndian.Uint64(block); owner >= 1<<entity.NumberBits {
-		return 0, 0
-	}
-	return owner, binary.BigEndian.Uint64(block[8:])
-}
-
-func refCipher(v entity.Viewer) cipher.Block {
-	c, err := aes.NewCipher(v.KeyedHash("file refs"))
-	if err != nil {
-		panic(err) // Unreachable: a keyed hash is a valid AES key.
-	}
-	return c
+	return conversation.ParseFileRef(v, ref)
 }
 
 // objectOf returns the name of the object that stores an upload. The name does not identify the owner,

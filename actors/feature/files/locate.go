@@ -39,7 +39,7 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 		if card.Err != nil {
 			return "", card.Err
 		}
-		if card.Reply.Avatar != at.Ref || entity.UserNumber(v.Self().Tenant, at.UserId) != owner {
+		if entity.UserNumber(v.Self().Tenant, at.UserId) != owner || card.Reply.Avatar != at.Ref && !isQuestionImage(v, at) {
 			return "", errFileNotFound
 		}
 	case at.ConversationId != 0 && at.Seq == 0:
@@ -51,7 +51,7 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 	case at.ConversationId != 0:
 		carried, err := entity.Ask[*pb.CheckAttachmentResponse](v, &pb.CheckAttachmentRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err
-	case owner != v.Self().ID:
+	case owner != v.Self().ID && conversation.FindSticker(v, at.Ref) == nil:
 		return "", errFileNotFound
 	}
 	return "", nil
@@ -71,7 +71,7 @@ func checkAttachment(v *entity.View, req *pb.CheckAttachmentRequest) (*pb.CheckA
 			return nil, err
 		}
 	}
-	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v)
+	published := conversation.HidesMembers(v) || conversation.HasPerReaderVisibility(v) || conversation.IsPublic(v) && req.Seq >= conversation.Of(v).PublicFrom
 	return &pb.CheckAttachmentResponse{Name: message.Content.GetFile().GetName(), Published: published}, nil
 }
 

@@ -44,7 +44,7 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 	Values: map[string][]string{
 		"rule":    {"AT_ONCE", "CONFIRM", "CONFIRM", "CONFIRM", "CONFIRM", "ANSWER", "REVIEW", "NEVER"},
 		"answers": {"blue", " Blue"}, "answer": {"blue"}, "question": {"Which colour?"}, "text": {"", "hello"},
-		"tags": {"family", "work"},
+		"tags": {"family", "work"}, "image": {""},
 	},
 }}
 
@@ -69,13 +69,11 @@ const (
 	maxReceived = 1000
 	// maxTextChars limits the length of a question, an answer or a request's text, in code points.
 	maxTextChars = 100
-	maxQuestions = 3
 )
 
 var (
 	pending  = entity.TableBy[pb.PendingFriendKey]()
 	attempts = entity.OneRow[pb.FriendAttempts]()
-	rules    = entity.OneRow[pb.FriendRules]()
 	sides    = entity.TableBy[pb.FriendSideKey]()
 )
 

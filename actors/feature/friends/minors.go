@@ -13,9 +13,9 @@ import (
 const reviewBatch = 100
 
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if chosen := rules.Edit(tx); autoAccepts(chosen.Rule) && user.IsUnder16(tx) {
+	if chosen := user.FriendRules.Edit(tx); autoAccepts(chosen.Rule) && user.IsUnder16(tx) {
 		requireApproval(chosen) // Store the change, so that the old rule does not come back at age 16.
-		rules.Put(tx, chosen)
+		user.FriendRules.Put(tx, chosen)
 		tx.Emit(&pb.FriendRulesChanged{})
 	}
 	if changed.Rechecked {

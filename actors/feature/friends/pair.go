@@ -131,17 +131,25 @@ func syncState(tx *entity.Tx, req *pb.SyncFriendStateRequest) (*pb.SyncFriendSta
 		}
 		deleteRequest(tx, other.Number)
 		user.Friends.Put(tx, key, &pb.Friend{UserId: req.OtherId, At: tx.Now().UnixMilli(), ByRule: !asked})
+		switch {
+		case tx.Caller().Number == tx.Self().ID: // This user's own action created the friendship.
+		case request.GetSent():
+			user.AddPersonNotice(tx, pb.PersonNotice_FRIEND_ACCEPTED, other)
+		default:
+			user.AddPersonNotice(tx, pb.PersonNotice_NEW_FRIEND, other)
+		}
 	case pb.FriendChanged_ASKS_YOU:
 		if user.HasBlocked(tx, other) || !isPending(req.Request, tx.Now()) || inboxFull(tx) {
 			return resp, nil
 		}
 		putRequest(tx, other.Number, req.Request)
+		user.AddPersonNotice(tx, pb.PersonNotice_FRIEND_REQUEST, other)
 	default:
 		ends := asked && (!request.Sent || req.Erased)
 		if !user.IsFriend(tx, other) && !ends {
 			return resp, nil
 		}
-		user.Friends.Delete(tx, key)
+		deleteFriend(tx, other.Number)
 		if ends {
 			deleteRequest(tx, other.Number)
 		}

@@ -130,14 +130,22 @@ func putRequest(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(p.Until), &pb.ExpireFriendRequest{User: other})
 }
 
-// deleteRequest deletes a request and its expiry timer.
+// deleteRequest deletes a request, its expiry timer and its notice.
 func deleteRequest(tx *entity.Tx, other uint64) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireFriendRequest{})
+	user.RemovePersonNotice(tx, pb.PersonNotice_FRIEND_REQUEST, other)
 }
 
-// expireRequest deletes an expired request, or attempts older than a day. It emits no event, because
+// deleteFriend deletes this user's side of a friendship, and its notice.
+func deleteFriend(tx *entity.Tx, other uint64) {
+	user.Friends.Delete(tx, pb.FriendKey{User: other})
+	user.RemovePersonNotice(tx, pb.PersonNotice_FRIEND_ACCEPTED, other)
+	user.RemovePersonNotice(tx, pb.PersonNotice_NEW_FRIEND, other)
+}
+
+// expireRequest deletes an expired request, or attempts older than a day. It emits no FriendChanged, because
 // clients already know the expiry time.
 func expireRequest(tx *entity.Tx, req *pb.ExpireFriendRequest) (*pb.ExpireFriendResponse, error) {
 	if req.User == 0 {
@@ -155,6 +163,7 @@ func expireRequest(tx *entity.Tx, req *pb.ExpireFriendRequest) (*pb.ExpireFriend
 		putRequest(tx, req.User, p)
 	default:
 		pending.Delete(tx, key)
+		user.RemovePersonNotice(tx, pb.PersonNotice_FRIEND_REQUEST, req.User)
 	}
 	return &pb.ExpireFriendResponse{}, nil
 }
@@ -229,7 +238,7 @@ func remove(tx *entity.Tx, req *pb.RemoveFriendRequest) (*pb.RemoveFriendRespons
 // user.
 func unfriend(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decision) {
 	if user.IsFriend(tx, other) || pending.Has(tx, pb.PendingFriendKey{User: other.Number}) {
-		user.Friends.Delete(tx, pb.FriendKey{User: other.Number})
+		deleteFriend(tx, other.Number)
 		deleteRequest(tx, other.Number)
 		tx.Emit(&pb.FriendChanged{UserId: other.User, State: pb.FriendChanged_NO_FRIEND})
 	}

@@ -1,6 +1,7 @@
 package friends
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/pbkdf2"
 	"crypto/sha256"
@@ -25,6 +26,10 @@ func rulesOf(v *entity.View, req *pb.FriendRulesRequest) (*pb.FriendRulesRespons
 	resp := &pb.FriendRulesResponse{Rule: chosen.Rule}
 	for _, q := range chosen.Questions {
 		resp.Questions = append(resp.Questions, q.Text)
+		resp.Images = append(resp.Images, q.Image)
+	}
+	if cmp.Or(resp.Images...) == "" || user.IsMinor(v) && !user.May(v, user.Requester{Caller: v.Caller()}, pb.PrivacyAction_SEE_PROFILE).Allowed {
+		resp.Images = nil
 	}
 	return resp, nil
 }
@@ -35,7 +40,7 @@ func rulesFor(v entity.Viewer, id string) (*pb.FriendRules, error) {
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != id {
 		return nil, user.ErrNotFound.With(id)
 	}
-	chosen := rules.Edit(v)
+	chosen := user.FriendRules.Edit(v)
 	if chosen.Rule == pb.FriendRules_RULE_UNSPECIFIED || user.HasBlocked(v, v.Caller()) {
 		requireApproval(chosen)
 	}
@@ -62,19 +67,19 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	if autoAccepts(req.Rule) && user.IsUnder16(tx) {
 		return nil, errFriendApprovalRequired
 	}
-	old, _ := rules.Get(tx)
+	old, _ := user.FriendRules.Get(tx)
 	if old.GetRule() == req.Rule && len(old.GetQuestions()) == 0 && len(req.Questions) == 0 {
 		return &pb.SetFriendRulesResponse{}, nil
 	}
 	chosen := &pb.FriendRules{Rule: req.Rule, At: tx.Now().UnixMilli()}
 	for i, q := range req.Questions {
-		question := &pb.FriendRules_Question{Text: q.Question}
+		question := &pb.FriendRules_Question{Text: q.Question, Image: q.Image}
 		if req.Rule == pb.FriendRules_ANSWER {
 			question.Answer = hashAnswer(tx, chosen.At, i, q.Answer)
 		}
 		chosen.Questions = append(chosen.Questions, question)
 	}
-	rules.Put(tx, chosen)
+	user.FriendRules.Put(tx, chosen)
 	for key, p := range pending.Scan(tx, nil) {
 		if len(p.Answers) > 0 { // These answers were for the old questions.
 			p = p.CloneVT()
@@ -96,8 +101,8 @@ func validateRules(req *pb.SetFriendRulesRequest) error {
 	switch {
 	case pb.FriendRules_Rule_name[int32(req.Rule)] == "":
 		return entity.ErrFieldInvalid.With("rule", "must be AT_ONCE, CONFIRM, ANSWER, REVIEW or NEVER")
-	case asks && (len(req.Questions) == 0 || len(req.Questions) > maxQuestions):
-		return errInvalidFriendQuestionCount.With(maxQuestions)
+	case asks && (len(req.Questions) == 0 || len(req.Questions) > user.MaxFriendQuestions):
+		return errInvalidFriendQuestionCount.With(user.MaxFriendQuestions)
 	case !asks && len(req.Questions) > 0:
 		return entity.ErrFieldInvalid.With("questions", "must be empty unless rule is ANSWER or REVIEW")
 	}

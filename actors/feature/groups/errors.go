@@ -20,6 +20,14 @@ var (
 		"you cannot set attributes for this user")
 	errTooManyMemberAttributes = entity.DefineError(entity.TooLarge, "too_many_member_attributes",
 		"a member can have at most {limit} attributes, totaling {max_bytes} bytes")
+	errPublicChatsDisabled = entity.DefineError(entity.Denied, "public_chats_disabled",
+		"public groups and channels are turned off on this server")
+	errPublicChatAdultsOnly = entity.DefineError(entity.Denied, "public_chat_adults_only",
+		"only adults can make a group or channel public")
+	errTribeCannotHaveUsername = entity.DefineError(entity.Invalid, "tribe_cannot_have_username",
+		"tribes and their groups cannot have a username")
+	errTooManyChatUsernames = entity.DefineError(entity.TooLarge, "too_many_chat_usernames",
+		"you have claimed too many usernames today; try again later")
 	errGroupHasInactiveAdmins = entity.DefineError(entity.Denied, "group_has_inactive_admins",
 		"the group cannot be made public while it has an admin who was added by someone else and has never participated")
 	errNotAvailableForPages = entity.DefineError(entity.Invalid, "not_available_for_pages",

@@ -4,7 +4,8 @@
 // groups.go creates groups and changes their settings. join.go, invitations.go, join_requests.go and
 // links.go implement the ways to join. members.go, roles.go and cards.go manage members, custom roles and
 // titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks memberships
-// after an age correction.
+// after an age correction. photo.go changes the photo, and activity.go lists the changes that clients show
+// between messages. public.go makes chats public.
 package groups
 
 import (
@@ -23,6 +24,14 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	entity.Command(create),
 	entity.Query(get),
 	entity.Command(change),
+	entity.Query(activity),
+	entity.After(onMessagesExpired),
+
+	entity.Command(setUsername),
+	entity.Command(usernameLost),
+	entity.After(onChatEnded[*pb.GroupDissolved]),
+	entity.After(onMemberExit[*pb.MemberLeft]),
+	entity.After(onMemberExit[*pb.SubscriberLeft]),
 
 	entity.Command(invite),
 	entity.Command(inviteAll),
@@ -95,7 +104,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 	Values: map[string][]string{
 		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Mostly open, so that simulated users can join.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
-		"max_uses": {"0", "1"}, "withheld": {"SEND_IMAGES", "REACT"},
+		"max_uses": {"0", "1"}, "slow_mode_seconds": {"0", "0", "1"}, "withheld": {"SEND_IMAGES", "REACT"}, "photo": {""},
 	},
 }}
 
@@ -133,6 +142,9 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	if _, err := conversation.AddMembers(tx, &pb.GroupCreated{Name: req.Name}, pb.Role_OWNER, tx.Caller().User); err != nil {
 		return nil, err
 	}
+	if err := conversation.SetPhoto(tx, req.Photo); err != nil {
+		return nil, err
+	}
 	resp := &pb.CreateGroupResponse{ConversationId: tx.Self().ID}
 	if len(req.UserIds) == 0 {
 		return resp, nil
@@ -155,9 +167,9 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		return nil, err
 	}
 	resp := &pb.GetGroupResponse{
-		ConversationId: req.ConversationId, Name: info.Name, Announcement: info.Announcement,
+		ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
-		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role,
+		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
 		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
 	}
@@ -180,26 +192,29 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 	}
 	info := conversation.Of(v)
 	resp := &pb.GetGroupResponse{
-		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule,
+		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule,
 		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)),
 	}
 	if info.Type != pb.Conversation_TRIBE { // A tribe shows non-members its description instead.
 		resp.Announcement = info.Announcement
 	}
+	if conversation.IsPublic(v) {
+		resp.Username, resp.Signatures, resp.Protected = info.Username, info.Signatures, len(info.ProtectedBy) > 0
+	}
 	return resp, nil
 }
 
 func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse, error) {
-	old, me, err := require(tx)
+	_, me, err := require(tx)
 	if err != nil {
 		return nil, err
 	}
-	if req.Name != nil || req.Announcement != nil {
+	if req.Name != nil || req.Photo != nil || req.Announcement != nil {
 		if err := cmp.Or(conversation.RequireRight(tx, me, pb.Right_CHANGE_INFO), conversation.RequireNameRights(tx, me, req.GetName(), req.GetAnnouncement())); err != nil {
 			return nil, err
 		}
 	}
-	if req.Permissions != nil || req.WithholdNothing || req.HistoryHidden != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
+	if req.Permissions != nil || req.WithholdNothing || req.HistoryHidden != nil || req.SlowModeSeconds != nil || req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		if err := conversation.RequireRight(tx, me, pb.Right_CHANGE_SETTINGS); err != nil {
 			return nil, err
 		}
@@ -207,7 +222,12 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if req.JoinRule == pb.JoinRule_OPEN && !showsRoles(tx) && !conversation.MayShowAdmins(tx) {
 		return nil, errGroupHasInactiveAdmins
 	}
-	info := conversation.Info.Edit(tx)
+	if req.Photo != nil {
+		if err := changePhoto(tx, *req.Photo); err != nil {
+			return nil, err
+		}
+	}
+	old, info := conversation.Of(tx), conversation.Info.Edit(tx)
 	apply(info, req)
 	if err := conversation.Validate(tx.Policy(), info); err != nil {
 		return nil, err
@@ -218,13 +238,21 @@ func change(tx *entity.Tx, req *pb.ChangeGroupRequest) (*pb.ChangeGroupResponse,
 	if proto.Equal(old, info) {
 		return &pb.ChangeGroupResponse{}, nil
 	}
+	saveSettings(tx, old, info)
+	return &pb.ChangeGroupResponse{}, nil
+}
+
+// saveSettings stores info, logs how it differs from old, and notifies the members.
+func saveSettings(tx *entity.Tx, old, info *pb.Conversation) {
 	conversation.AuditSettings(tx, old, info)
 	conversation.Info.Put(tx, info)
-	tx.Emit(&pb.GroupChanged{
+	seq := tx.Emit(&pb.GroupChanged{
 		Name: info.Name, Announcement: info.Announcement, Permissions: info.Permissions.CloneVT(),
-		HistoryHidden: info.HistoryHidden, JoinRule: info.JoinRule,
+		HistoryHidden: info.HistoryHidden, JoinRule: info.JoinRule, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
 	})
-	return &pb.ChangeGroupResponse{}, nil
+	if info.Name != old.Name {
+		conversation.RecordActivity(tx, seq, pb.GroupActivity_RENAMED, tx.Caller().User)
+	}
 }
 
 // apply copies the fields that are set in req to info.
@@ -240,6 +268,9 @@ func apply(info *pb.Conversation, req *pb.ChangeGroupRequest) {
 	}
 	if req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		info.JoinRule = req.JoinRule
+	}
+	if req.SlowModeSeconds != nil {
+		info.SlowModeSeconds = *req.SlowModeSeconds
 	}
 	if req.WithholdNothing {
 		info.Permissions.Withheld = nil

@@ -101,9 +101,12 @@ func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.
 
 // onMessageSent enforces content rights. It is a hook so that it covers messages from every feature.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
-	return conversation.RequireContent(tx, message.Content)
+	if err := conversation.RequireContent(tx, message.Content); err != nil {
+		return err
+	}
+	return conversation.EnforceSlowMode(tx)
 }
 
 func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
-	return onMessageSent(tx, tx.Event(change.Seq).Body.(*pb.MessageSent))
+	return conversation.RequireContent(tx, tx.Event(change.Seq).Body.(*pb.MessageSent).Content)
 }

@@ -25,6 +25,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		tx.CancelTimer(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})
 	}
 	erased, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
+	forgetPhoto(tx, erased)
 	if _, here := conversation.Member(tx, erased.GetUserId()); !here || info.GetType() == pb.Conversation_DIRECT {
 		return nil
 	}

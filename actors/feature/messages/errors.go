@@ -32,6 +32,10 @@ var (
 		"only the author or an admin can delete this message for everyone")
 	errDeleteForMeUnsupported = entity.DefineError(entity.Invalid, "delete_for_me_unsupported",
 		"tribe posts and comments cannot be deleted just for you")
+	errClearHistoryUnsupported = entity.DefineError(entity.Invalid, "clear_history_unsupported",
+		"only the history of a chat or channel can be cleared")
+	errSlowModeSingleMessage = entity.DefineError(entity.TooLarge, "slow_mode_single_message",
+		"slow mode is on; forward one message at a time")
 	errTooManyMessagesToDelete = entity.DefineError(entity.TooLarge, "too_many_messages_to_delete",
 		"you can delete at most {limit} messages at a time")
 	errEditDisabled = entity.DefineError(entity.Expired, "edit_disabled",

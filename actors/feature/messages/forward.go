@@ -56,8 +56,12 @@ var (
 )
 
 func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error) {
-	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
+	me, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds)
+	if err != nil {
 		return nil, err
+	}
+	if len(req.Seqs) > 1 && conversation.SlowModeInterval(tx, me) > 0 {
+		return nil, errSlowModeSingleMessage
 	}
 	lent, err := fetchOriginals(tx, &pb.ReadForForwardRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})
 	if err != nil {

@@ -14,8 +14,12 @@ import (
 const defaultPage = 50
 
 func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
-	if _, err := conversation.RequireReader(v); err != nil {
+	_, scope, err := conversation.RequireReaderOrVisitor(v)
+	if err != nil {
 		return nil, err
+	}
+	if req.MembershipOnly {
+		scope = v.ReadScope(v.Caller())
 	}
 	limit := min(int(req.Limit), conversation.HistoryPage.Of(v))
 	if req.Limit == 0 {
@@ -23,7 +27,7 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 	}
 	resp := &pb.HistoryResponse{}
 	if at, ok := req.Where.(*pb.HistoryRequest_At); ok {
-		resp.AtSeq = firstSince(v, at.At)
+		resp.AtSeq = firstSince(v, scope, at.At)
 		req = &pb.HistoryRequest{}
 		if resp.AtSeq != 0 {
 			req.Where = &pb.HistoryRequest_Around{Around: resp.AtSeq}
@@ -31,16 +35,16 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 	}
 	switch where := req.Where.(type) {
 	case *pb.HistoryRequest_Before:
-		resp.Events, resp.MoreBefore = readBefore(v, where.Before, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreBefore = readBefore(v, scope, where.Before, limit, entity.MaxPageBytes)
 	case *pb.HistoryRequest_After:
-		resp.Events, resp.MoreAfter = readAfter(v, where.After, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreAfter = readAfter(v, scope, where.After, limit, entity.MaxPageBytes)
 	case *pb.HistoryRequest_Around:
 		newer := limit - limit/2
-		resp.Events, resp.MoreBefore = readBefore(v, where.Around, limit/2, entity.MaxPageBytes/2)
-		events, more := readAfter(v, where.Around-min(1, where.Around), newer, entity.MaxPageBytes/2)
+		resp.Events, resp.MoreBefore = readBefore(v, scope, where.Around, limit/2, entity.MaxPageBytes/2)
+		events, more := readAfter(v, scope, where.Around-min(1, where.Around), newer, entity.MaxPageBytes/2)
 		resp.Events, resp.MoreAfter = append(resp.Events, events...), more
 	default:
-		resp.Events, resp.MoreBefore = readBefore(v, v.Head().Seq+1, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreBefore = readBefore(v, scope, v.Head().Seq+1, limit, entity.MaxPageBytes)
 	}
 	return resp, nil
 }
@@ -48,8 +52,8 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // firstSince returns the seq of the first visible message sent at or after at (Unix milliseconds), or 0 if
 // there is none. To bound its work, it stops after a page of hidden messages and returns the last hidden
 // seq.
-func firstSince(v *entity.View, at int64) uint64 {
-	scope, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
+func firstSince(v *entity.View, scope entity.ReadScope, at int64) uint64 {
+	from, left := v.FirstSince(at), conversation.HistoryPage.Of(v)
 	messages := messagesAfter(v, scope, from-1)
 	v.PrefetchVisible(scope, messages, left)
 	for e := range messages {
@@ -96,8 +100,8 @@ func messagesBefore(v *entity.View, scope entity.ReadScope, seq uint64) iter.Seq
 
 // readBefore returns the page of messages before seq, and whether there are more. It scans only the
 // caller's readable intervals.
-func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
+func readBefore(v *entity.View, scope entity.ReadScope, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
+	p := page{view: v, scope: scope, limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
 	v.PrefetchVisible(p.scope, messagesBefore(v, p.scope, seq), limit)
 	above := uint64(0) // start of the next higher interval, or 0
@@ -126,8 +130,8 @@ func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool
 
 // readAfter is like readBefore for the messages after seq. It does not reveal whether the log continues
 // past the caller's last interval.
-func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
+func readAfter(v *entity.View, scope entity.ReadScope, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
+	p := page{view: v, scope: scope, limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
 	v.PrefetchVisible(p.scope, messagesAfter(v, p.scope, seq), limit)
 	for _, in := range p.scope.Intervals {

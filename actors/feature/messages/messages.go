@@ -22,6 +22,8 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Command(edit),
 	entity.Command(revoke),
 	entity.Command(deleteForMe),
+	entity.Command(clearHistory),
+	entity.Command(eraseClearedPage),
 	entity.Query(history),
 	entity.Query(limits),
 
@@ -39,7 +41,7 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.After(onPostChanged),
-}, SimHints: entity.SimHints{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}}}}
+}, SimHints: entity.SimHints{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}, "through": {"0", "0", "3", "8"}}}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
@@ -49,7 +51,7 @@ func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	message := &pb.MessageSent{Content: content, System: tx.Caller().IsTenant()}
+	message := &pb.MessageSent{Content: content, System: tx.Caller().IsTenant(), Silent: req.Silent}
 	if err := reply(tx, message, req.Reply); err != nil {
 		return nil, err
 	}
@@ -177,10 +179,8 @@ func deleteForMe(tx *entity.Tx, req *pb.DeleteRequest) (*pb.DeleteResponse, erro
 		if hidden {
 			deleted.Seqs = append(deleted.Seqs, seq)
 		}
-		if gone && !sent.Revoked { // Every member has deleted it. The event lets other features clean up their rows.
-			conversation.MarkDeletedByAll(tx, seq)
-			tx.Rewrite(seq, &pb.MessageSent{Revoked: true})
-			tx.EmitAnonymous(&pb.MessageRevoked{Seq: seq})
+		if gone && !sent.Revoked {
+			eraseDeletedByAll(tx, seq)
 		}
 	}
 	if len(deleted.Seqs) > 0 {

@@ -26,6 +26,8 @@ var (
 		"the people nearby feature is available only to adults")
 	errNearbyDailyLimit = entity.DefineError(entity.TooLarge, "nearby_daily_limit",
 		"you can make yourself visible at most {limit} times a day; try again later")
+	errNearbyListExpired = entity.DefineError(entity.Expired, "nearby_list_expired",
+		"this list of people nearby is out of date; load it again")
 	errNearbySharingEnded = entity.DefineError(entity.NotFound, "nearby_sharing_ended",
 		"you are not visible to people nearby")
 )

@@ -77,29 +77,32 @@ func getArea(v *entity.View, req *pb.GetNearbyAreaRequest) (*pb.GetNearbyAreaRes
 	return resp, nil
 }
 
-// find takes no location in its request. Results depend only on the users' published areas and tags, so
-// they cannot reveal a more precise position.
+// find takes no location in its request. Results depend only on the users' published areas, tags and
+// profiles, so they cannot reveal a more precise position.
 func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, error) {
-	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
+	s, err := newSearch(v)
+	if err != nil {
 		return nil, err
 	}
 	skip, limit, err := entity.ParsePage(v, req.Cursor, pageSize)
-	row, most := currentRow(v), maxFound.Of(v)
+	most := maxFound.Of(v)
 	switch {
 	case err != nil:
 		return nil, err
-	case row == nil:
-		return nil, errNearbyVisibilityRequired
 	case skip >= uint64(most):
 		return &pb.FindNearbyResponse{}, nil
 	}
 	end := min(int(skip)+limit, most)
-	s := &search{View: v, from: parseArea(row.Area), tags: matched(v), want: end + 1, prefetched: map[geo.Area][]string{}}
-	if len(s.tags) > 0 { // Ranking by interests needs the full list for every page.
+	s.want = end + 1
+	f, filtered := filters.Get(v)
+	if filtered || len(s.tags) > 0 { // Filtering and ranking by interests need the full list for every page.
 		s.want = most
 	}
 	if err := s.run(); err != nil {
 		return nil, err
+	}
+	if filtered {
+		s.filter(f)
 	}
 	if len(s.tags) > 0 {
 		order(v, s.found)
@@ -109,6 +112,13 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 		resp.Cursor = entity.Cursor(uint64(end))
 	}
 	order(v, resp.People)
+	var ids []string
+	for _, p := range resp.People {
+		ids = append(ids, p.UserId)
+	}
+	if len(ids) > 0 {
+		resp.RecheckToken = s.recheckToken(ids)
+	}
 	return resp, nil
 }
 
@@ -129,11 +139,24 @@ func order(v *entity.View, people []*pb.NearbyPerson) {
 type search struct {
 	*entity.View
 	from  geo.Area
+	until int64 // when the caller's visibility ends, in Unix milliseconds
 	tags  []string
 	want  int
 	found []*pb.NearbyPerson
 
 	prefetched map[geo.Area][]string // for each area, as many users as a search can check
+}
+
+// newSearch returns an error unless the caller is visible.
+func newSearch(v *entity.View) (*search, error) {
+	if err := cmp.Or(user.RequireSelf(v), requireAllowed(v)); err != nil {
+		return nil, err
+	}
+	row := currentRow(v)
+	if row == nil {
+		return nil, errNearbyVisibilityRequired
+	}
+	return &search{View: v, from: parseArea(row.Area), until: row.Until, tags: matched(v), prefetched: map[geo.Area][]string{}}, nil
 }
 
 func (s *search) run() error {

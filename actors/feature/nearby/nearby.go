@@ -3,8 +3,8 @@
 // geo/ATTACK.md.
 //
 // The user's row holds their area (nearby.go). A district entity indexes candidates, and each query
-// rechecks their rows (find.go). Shared interests affect only the order of the results
-// (interests.go).
+// rechecks their rows (find.go). Shared interests order the results (interests.go), and the caller's
+// filters narrow them (filters.go).
 package nearby
 
 import (
@@ -38,6 +38,12 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Query(around),
 	entity.Query(getArea),
 	entity.Query(find),
+	entity.Query(recheck),
+
+	entity.Command(setFilters),
+	entity.Query(getFilters),
+	entity.After(dropFiltersOnConsentWithdrawn),
+	entity.After(dropFiltersOnAgeChanged),
 
 	entity.Command(setInterests),
 	entity.Command(pauseInterests),
@@ -45,7 +51,7 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.After(dropInterestsOnConsentWithdrawn),
 	entity.After(dropInterestsOnAgeChanged),
 }, SimHints: entity.SimHints{
-	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}},
+	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}, "max_km": {"0", "5"}, "genders": {"woman"}},
 }}
 
 var (

@@ -52,6 +52,7 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 
 // onPersonBlocked removes the blocked user's causes and alerts from the user's notices.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+	removeNoticesAbout(tx, tx.Person(who.UserId))
 	mark := userHash(tx, who.UserId)
 	clearAlerts(tx, func(r *pb.UnseenAlerts_Alert) bool { return r.Mark == mark })
 	for _, row := range user.PostNotices.Scan(tx, nil) {

@@ -1,7 +1,8 @@
 // Package notices stores a user's activity notifications and decides when they alert. Other
 // features create them with conversation.Notify, and the push feature delivers them.
 //
-// causes.go tracks the events that a notice aggregates, and alerts.go rate-limits alerts.
+// causes.go tracks the events that a notice aggregates, and alerts.go rate-limits alerts. people.go
+// serves the separate list of notices about people, which user.AddPersonNotice creates.
 package notices
 
 import (
@@ -20,6 +21,9 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.Command(notify),
 	entity.Query(list),
 	entity.Command(markSeen),
+	entity.Query(listPeople),
+	entity.Command(markPeopleSeen),
+	entity.Command(notifyOfFollower),
 	entity.After(onPersonBlocked),
 }}
 

@@ -34,9 +34,11 @@ func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	switch waits := pendingFollowers.Has(tx, pb.PendingFollowerKey(key)); {
 	case isRequestVisible(access) && !waits:
 		pendingFollowers.Put(tx, pb.PendingFollowerKey(key), &pb.PendingFollower{UserId: id, At: tx.Now().UnixMilli()})
+		notifyOwner(tx, key.User, pb.PersonNotice_FOLLOW_REQUEST)
 		changed(tx)
 	case !isRequestVisible(access) && waits:
 		pendingFollowers.Delete(tx, pb.PendingFollowerKey(key))
+		withdrawNotice(tx, key.User)
 		changed(tx)
 	}
 	switch known := accessRows.Has(tx, key); {
@@ -48,6 +50,18 @@ func putAccess(tx *entity.Tx, id string, access *pb.PageAccess) {
 	case known:
 		accessRows.Delete(tx, key)
 	}
+}
+
+// notifyOwner tells the page's owner about a follow or a follow request by the caller.
+func notifyOwner(tx *entity.Tx, follower uint64, kind pb.PersonNotice_Kind) {
+	if owner := conversation.Of(tx).GetPageOf(); owner != "" {
+		tx.Tell(entity.User(tx.Self().Tenant, owner), &pb.NotifyOfFollowerRequest{Follower: follower, Kind: kind})
+	}
+}
+
+// withdrawNotice deletes the owner's notice about a follow or a follow request that has ended.
+func withdrawNotice(tx *entity.Tx, follower uint64) {
+	notifyOwner(tx, follower, pb.PersonNotice_KIND_UNSPECIFIED)
 }
 
 // recordDataLocation records this page as a data location on a user's entity, so that erasing the user also deletes
@@ -83,7 +97,11 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	case said.Avoids:
 		return nil, errCannotFollowBlockedUser
 	case said.Follows && !access.Refused:
-		return &pb.FollowResponse{ConversationId: tx.Self().ID}, admit(tx, req.UserId, me)
+		if err := admit(tx, req.UserId, me); err != nil {
+			return nil, err
+		}
+		notifyOwner(tx, tx.Caller().Number, pb.PersonNotice_NEW_FOLLOWER)
+		return &pb.FollowResponse{ConversationId: tx.Self().ID}, nil
 	}
 	if !access.Asked {
 		if err := spend(tx); err != nil {
@@ -142,6 +160,7 @@ func dropFollower(tx *entity.Tx, id string) bool {
 	_, here := conversation.Member(tx, id)
 	if here {
 		conversation.RemoveMember(tx, &pb.SubscriberLeft{}, id)
+		withdrawNotice(tx, accessKey(tx, id).User)
 		changed(tx)
 	}
 	return here
@@ -268,6 +287,8 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if accessKey(tx, owner).User == req.User {
 		accessRows.DeleteAll(tx, nil)
 		pendingFollowers.DeleteAll(tx, nil)
+	} else {
+		withdrawNotice(tx, req.User)
 	}
 	changed(tx)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -24,6 +25,10 @@ var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // "as" and user_id are mutually exclusive.
 }}
+
+var publicUsernames = policy.NewBool("public_usernames", false, policy.Setting[bool]{
+	Profiles: map[string]bool{"chatters": true},
+	About:    "shows an adult's username to every user. If false, and for minors, only users who may message them see it."})
 
 func get(v *entity.View, req *pb.GetPeopleRequest) (*pb.GetPeopleResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
@@ -95,7 +100,8 @@ func show(v *entity.View, userID string, decide func(pb.PrivacyAction) user.Deci
 		UserId: userID, FirstName: p.GetFirstName(), LastName: p.GetLastName(),
 		MayWrite: decide(pb.PrivacyAction_SEND_MESSAGE).Allowed, MayInvite: decide(pb.PrivacyAction_INVITE).Allowed, Mark: marked.GetMark(),
 	}
-	if card.MayWrite { // Hide all usernames from strangers; a failed username search would otherwise reveal a minor.
+	// By default, strangers see no usernames, because a failed username search would reveal a minor.
+	if card.MayWrite || publicUsernames.Of(v) && !user.IsMinor(v) {
 		card.Username = p.GetUsername()
 	}
 	shown := func(said string, act pb.PrivacyAction) string {

@@ -76,7 +76,7 @@ func requirePinner(tx *entity.Tx) (*pb.Member, error) {
 
 // list scans all pin rows, since there are few, but loads only one page of messages.
 func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error) {
-	me, err := conversation.RequireReader(v)
+	me, scope, err := conversation.RequireReaderOrVisitor(v)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			seqs, rows[key.Seq] = append(seqs, key.Seq), p
 		}
 	}
-	scope, bytes := v.ReadScope(v.Caller()), 0
+	bytes, visitor := 0, conversation.IsVisitor(v)
 	v.PrefetchVisible(scope, v.EventsAt(seqs...), len(seqs))
 	resp := &pb.ListPinsResponse{}
 	for _, seq := range slices.Backward(seqs) {
@@ -99,7 +99,7 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			continue
 		}
 		item := &pb.PinItem{Message: v.Visible(message, scope).Wire(), At: rows[seq].At}
-		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // The Pinned event hides its author in the same cases.
+		if !visitor && conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // The Pinned event hides its author in the same cases.
 			item.By = conversation.Name(v, rows[seq].By)
 		}
 		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Pins) > 0 {

@@ -155,7 +155,7 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 	}
 	info := conversation.Of(v)
 	return &pb.GetPlaceResponse{Place: &pb.Place{
-		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Members: info.Members,
+		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members,
 		Latitude: row.Latitude, Longitude: row.Longitude, Until: row.Until,
 	}}, nil
 }

@@ -19,8 +19,8 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 	}
 	reader := conversation.NewReader(v, v.Caller())
 	visits := reader.Member() == nil && reader.CanVisit()
-	me, err := conversation.RequireReader(v)
-	resp, scope := &pb.ListPollsResponse{}, v.ReadScope(v.Caller())
+	me, scope, err := conversation.RequireReaderOrVisitor(v)
+	resp := &pb.ListPollsResponse{}
 	items := entity.Each(v, req.Seqs, func(seq uint64) *pb.PollItem {
 		switch poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); {
 		case !ok:

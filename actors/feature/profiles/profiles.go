@@ -30,6 +30,8 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Query(find),
 	entity.Command(nameClaimed),
 	entity.Command(nameDropped),
+	entity.Query(checkChatName),
+	entity.Command(claimChatName),
 	entity.After(onAccountErased),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},

@@ -24,15 +24,44 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	if err := validateName(tx, req.Username); err != nil {
 		return nil, err
 	}
-	me := tx.Caller().User
-	switch owner, ok := owners.Get(tx); {
-	case ok && owner.UserId != me && !holdExpired(tx, owner):
+	if !take(tx, &pb.NameOwner{UserId: tx.Caller().User}) {
 		return nil, errUsernameTaken.With(req.Username)
-	case !ok || owner.Until != 0:
-		owners.Put(tx, &pb.NameOwner{UserId: me, At: tx.Now().UnixMilli()})
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.NameClaimedRequest{Username: req.Username})
 	return &pb.ClaimNameResponse{}, nil
+}
+
+// isAvailable reports whether claimant, a user or a chat, has the username or may claim it.
+func isAvailable(v entity.Viewer, claimant *pb.NameOwner) bool {
+	owner, ok := owners.Get(v)
+	return !ok || sameOwner(owner, claimant) || holdExpired(v, owner)
+}
+
+func sameOwner(a, b *pb.NameOwner) bool {
+	return a.UserId == b.UserId && a.ConversationId == b.ConversationId
+}
+
+// take assigns the username to claimant. It returns false if the username is not available.
+func take(tx *entity.Tx, claimant *pb.NameOwner) bool {
+	if !isAvailable(tx, claimant) {
+		return false
+	}
+	if owner, ok := owners.Get(tx); !ok || owner.Until != 0 {
+		claimant.At = tx.Now().UnixMilli()
+		owners.Put(tx, claimant)
+	}
+	return true
+}
+
+// giveUp releases the username and starts its reservation. It returns false unless claimant owns it.
+func giveUp(tx *entity.Tx, claimant *pb.NameOwner) bool {
+	owner := owners.Edit(tx)
+	if !sameOwner(owner, claimant) || owner.Until != 0 {
+		return false
+	}
+	owner.Until = tx.Now().Add(usernameHold).UnixMilli()
+	owners.Put(tx, owner)
+	return true
 }
 
 func signUp(tx *entity.Tx, req *pb.SignUpByNameRequest) (*pb.SignUpByNameResponse, error) {
@@ -48,8 +77,8 @@ const usernameHold = 30 * time.Minute
 
 // holdExpired reports whether a released username is available again. A reservation that was stored while
 // the clock was ahead counts as expired.
-func holdExpired(tx *entity.Tx, owner *pb.NameOwner) bool {
-	left := time.UnixMilli(owner.Until).Sub(tx.Now())
+func holdExpired(v entity.Viewer, owner *pb.NameOwner) bool {
+	left := time.UnixMilli(owner.Until).Sub(v.Now())
 	return owner.Until != 0 && (left <= 0 || left > usernameHold)
 }
 
@@ -66,12 +95,9 @@ func replace(tx *entity.Tx, req *pb.ReplaceNameRequest) (*pb.ReplaceNameResponse
 }
 
 func release(tx *entity.Tx, told *pb.NameDroppedRequest) error {
-	owner := owners.Edit(tx)
-	if owner.UserId != tx.Caller().User || owner.Until != 0 {
+	if !giveUp(tx, &pb.NameOwner{UserId: tx.Caller().User}) {
 		return errUsernameNotOwned.With(told.Username)
 	}
-	owner.Until = tx.Now().Add(usernameHold).UnixMilli()
-	owners.Put(tx, owner)
 	tx.Tell(tx.Caller().Ref(), told)
 	return nil
 }
@@ -83,7 +109,10 @@ func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error)
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
-	if !ok || owner.Until != 0 || isProtectedMinor(v, owner.UserId) {
+	if owner.GetConversationId() != 0 && owner.Until == 0 && v.Caller().User != "" { // Sign-ins and the operator look only for users.
+		return &pb.FindNameResponse{ConversationId: owner.ConversationId}, nil
+	}
+	if !ok || owner.UserId == "" || owner.Until != 0 || isProtectedMinor(v, owner.UserId) {
 		return nil, errUsernameNotFound.With(req.Username)
 	}
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil

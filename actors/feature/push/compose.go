@@ -34,7 +34,7 @@ type conversationViews map[uint64]*pb.PushPeekResponse
 func loadViews(v entity.Viewer, notices []*pb.PushNotice) conversationViews {
 	var asks []*pb.PushPeekRequest
 	for _, n := range notices {
-		if isAccountNotice(n) {
+		if n.ConversationId == 0 {
 			continue
 		}
 		at := slices.IndexFunc(asks, func(a *pb.PushPeekRequest) bool { return a.ConversationId == n.ConversationId })
@@ -73,6 +73,9 @@ type task struct {
 func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekResponse) task {
 	if isInvitation(n) {
 		return decideInvitation(v, d, n)
+	}
+	if isPersonNotice(n) {
+		return decidePerson(v, d, n)
 	}
 	if n.Alert != 0 {
 		if n.After >= n.Through {
@@ -155,12 +158,16 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 	}
 	mentions, others := allows(v, n.ConversationId, seen.Type)
 	blocked := func(id string) bool { return id != "" && user.HasBlocked(v, v.Person(id)) }
+	var newest *pb.PushPeekResponse_Message
 	for _, m := range seen.Messages {
 		if m.Seq > n.After && m.Seq <= n.Through && (others || mentions && m.Mentions) && !blocked(cmp.Or(m.By, seen.Owner)) && !blocked(m.Asker) {
-			return m
+			if newest == nil {
+				newest = m.CloneVT()
+			}
+			newest.Silent = newest.Silent && m.Silent // One notification covers all of these messages.
 		}
 	}
-	return nil
+	return newest
 }
 
 // hasRead reports whether the user has read the message, seen the activity notice or dismissed the
@@ -201,9 +208,12 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		if n.Alert != 0 {                                                                                    // Security alerts contain nothing private.
 			n.Preview = pb.PushSettings_PREVIEW_UNSPECIFIED
 		}
-		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
+		out.Silent = todo.show.Silent || n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
 		out.Title, out.Body, resp.Phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
 		resp.TtlSeconds = todo.show.TtlSeconds
+		if isPersonNotice(n) && n.Preview != pb.PushSettings_NOTHING {
+			out.UserId = todo.show.By
+		}
 	default:
 		if out.Type = "retract"; n.Post == 0 {
 			out.Seq = max(n.Shown, n.Through)
@@ -221,6 +231,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 func tag(n *pb.PushNotice) string {
 	if isInvitation(n) {
 		return "i"
+	}
+	if isPersonNotice(n) {
+		return personTextOf(n.Person).tag
 	}
 	if n.Alert != 0 {
 		return alertTextOf(n.Alert).tag
@@ -243,8 +256,8 @@ func notificationText(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *p
 	if preview == pb.PushSettings_NOTHING {
 		return "", "", newMessage
 	}
-	if seen == nil { // The tribe was dissolved, or this is an account notice.
-		return "", "", m.Phrase
+	if seen == nil { // The tribe was dissolved, or the notice has no conversation.
+		return nameOf(v, m.By, 0), "", m.Phrase
 	}
 	body, phrase = m.Text, m.Phrase
 	if preview == pb.PushSettings_SENDER && m.Seq != 0 {

@@ -64,7 +64,7 @@ func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64
 		}
 		return cursor == 0
 	}
-	if !conversation.Of(v).GetLarge() {
+	if !conversation.Of(v).GetLarge() || mentionsAll(v, req.News.GetAfter(), req.News.GetThrough()) {
 		for key := range conversation.CurrentMembers.ScanAfter(v, nil, pb.CurrentMemberKey{User: req.Cursor}) {
 			if !add(key.User) {
 				break
@@ -99,19 +99,25 @@ func mentionedUsers(v *entity.View, news *pb.PushLogRange) (users []uint64) {
 // mentionedIn returns the members to notify of mentions in the range (after, through] of a large
 // conversation.
 func mentionedIn(v entity.Viewer, after, through uint64) (members []uint32) {
-	eachMention(v, after, through, func(_ uint64, notified, _ []uint32) { members = withLatest(notified, members) })
+	eachMention(v, after, through, func(_ uint64, notified []uint32, _ *pb.Mentions) { members = withLatest(notified, members) })
 	return members
 }
 
-// eachMention yields the messages with mentions in (after, through], newest first. all lists every
-// mentioned member, and notified is the prefix that is notified even in a large conversation.
-func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, notified, all []uint32)) {
+// mentionsAll reports whether a message in (after, through] mentions all members.
+func mentionsAll(v entity.Viewer, after, through uint64) (found bool) {
+	eachMention(v, after, through, func(_ uint64, _ []uint32, row *pb.Mentions) { found = found || row.All })
+	return found
+}
+
+// eachMention yields the messages with mentions in (after, through], newest first. notified is the prefix
+// of row.Members that is notified even in a large conversation.
+func eachMention(v entity.Viewer, after, through uint64, yield func(seq uint64, notified []uint32, row *pb.Mentions)) {
 	left := maxScanned
 	for key, row := range conversation.Mentions.ScanBefore(v, pb.MentionsKey{Seq: through + 1}) {
 		if left--; left < 0 || key.Seq <= after {
 			return
 		}
-		yield(key.Seq, row.Members[:min(len(row.Members), conversation.MaxMentionNotices.Of(v))], row.Members)
+		yield(key.Seq, row.Members[:min(len(row.Members), conversation.MaxMentionNotices.Of(v))], row)
 	}
 }
 
@@ -141,7 +147,15 @@ func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	if !conversation.Of(tx).GetLarge() {
 		return nil
 	}
-	if members := mentionedIn(tx, from-1, through); len(members) > 0 {
+	var members []uint32
+	all := false
+	eachMention(tx, from-1, through, func(_ uint64, notified []uint32, row *pb.Mentions) {
+		members, all = withLatest(notified, members), all || row.All
+	})
+	if all {
+		scheduleReview(tx, 0)
+	}
+	if len(members) > 0 {
 		old, _ := recalled.Get(tx)
 		recalled.Put(tx, &pb.PushRetracted{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(retractionTTL).UnixMilli()})
 	}
@@ -157,11 +171,17 @@ func onBecameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
 	return nil
 }
 
+// scheduleReview rechecks the notifications of the members after a user number. It replaces a review in
+// progress, so that repeated edits do not multiply the work.
+func scheduleReview(tx *entity.Tx, after uint64) {
+	tx.TellAtAnonymous(nil, tx.Soon(), &pb.ReviewPushesRequest{After: after})
+}
+
 func reviewPage(tx *entity.Tx, req *pb.ReviewPushesRequest) (*pb.ReviewPushesResponse, error) {
 	var asks []*pb.PushReachableRequest
 	for key := range conversation.CurrentMembers.ScanAfter(tx, nil, pb.CurrentMemberKey{User: req.After}) {
 		if asks = append(asks, &pb.PushReachableRequest{User: key.User}); len(asks) == receiversPage {
-			tx.Continue(&pb.ReviewPushesRequest{After: key.User})
+			scheduleReview(tx, key.User)
 			break
 		}
 	}
@@ -198,7 +218,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	for _, seq := range req.Shown {
 		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
-		} else if sent.Edited != 0 {
+		} else if sent.EditedAt != 0 { // A new link preview does not make a notification outdated.
 			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
 		}
 		if !getsRetraction(v, me, seq) {
@@ -231,7 +251,8 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 
 // getsRetraction reports whether the member would get a retraction if the message at seq were deleted.
 func getsRetraction(v *entity.View, me *pb.Member, seq uint64) bool {
-	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
+	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number) ||
+		mentionsAll(v, max(seq, 1)-1, seq)
 }
 
 func notifiesAll(v *entity.View) bool {
@@ -246,7 +267,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		if err != nil || sent.Content == nil || e.By == me.UserId {
 			return
 		}
-		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited}
+		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited, Silent: sent.Silent}
 		if who := conversation.Originator(v, e); who != e.By {
 			next.Asker = who
 		} else if who == "" && !sent.System { // No author to block: ignore mentions, and attribute it to the user who added the reader.
@@ -255,7 +276,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 			}
 		}
 		if !slices.ContainsFunc(all, func(m *pb.PushPeekResponse_Message) bool {
-			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions
+			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions && m.Silent == next.Silent
 		}) {
 			next.Text, next.Phrase = preview(sent.Content)
 			next.TtlSeconds = ttlOf(v, me, e, sent.Content.GetLive())
@@ -263,11 +284,12 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 		}
 	}
 	var mentioning []uint64
-	eachMention(v, after, through, func(seq uint64, notified, members []uint32) {
+	eachMention(v, after, through, func(seq uint64, notified []uint32, row *pb.Mentions) {
+		members := row.Members
 		if large || posts {
 			members = notified
 		}
-		if !slices.Contains(members, me.Number) {
+		if !row.All && !slices.Contains(members, me.Number) {
 			return
 		}
 		if mentioning = append(mentioning, seq); !posts && len(all) < maxCandidates/2 { // Mentions in posts are pushed as activity notices.
@@ -312,7 +334,7 @@ func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation
 // preview returns a message's truncated text. If the message has no text or is view-once, it returns a
 // phrase that names the content type instead.
 func preview(c *pb.Content) (text, phrase string) {
-	if text = oneLine(conversation.PlainText(c), maxTextChars); text != "" && !c.GetImage().GetOnce() {
+	if text = oneLine(conversation.PersistentText(c), maxTextChars); text != "" {
 		return text, ""
 	}
 	switch c.Type.(type) {

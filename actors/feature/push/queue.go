@@ -133,7 +133,7 @@ func (d device) with(n *pb.PushNotice, after, through uint64) *pb.PushNotice {
 // find returns the notice with the same tag, or nil.
 func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 	for _, n := range d.Notices {
-		if n.ConversationId == like.ConversationId && n.Post == like.Post && n.Reminder == like.Reminder && n.Alert == like.Alert {
+		if n.ConversationId == like.ConversationId && n.Post == like.Post && n.Reminder == like.Reminder && n.Alert == like.Alert && n.Person == like.Person {
 			return n
 		}
 	}
@@ -418,6 +418,13 @@ func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogSideChangedRequest) er
 func beforeSetHidden(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 	if req.Hidden {
 		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
+	}
+	return nil
+}
+
+func onMessagesHidden(tx *entity.Tx, hidden *pb.MessagesHidden) error {
+	if hidden.Through != 0 {
+		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == hidden.ConversationId })
 	}
 	return nil
 }

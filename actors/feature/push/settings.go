@@ -41,6 +41,7 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 	row := &pb.PushSettings{
 		Off: s.GetOff(), MutedTypes: slices.Compact(slices.Sorted(slices.Values(s.GetMutedTypes()))), Preview: s.GetPreview(), MuteMentions: s.GetMuteMentions(),
 		QuietFrom: s.GetQuietFrom(), QuietUntil: s.GetQuietUntil(), TimeZone: s.GetTimeZone(), Language: s.GetLanguage(),
+		MutedPeople: slices.Compact(slices.Sorted(slices.Values(s.GetMutedPeople()))),
 	}
 	if err := validate(row); err != nil {
 		return nil, err
@@ -61,6 +62,8 @@ func validate(s *pb.PushSettings) error {
 	switch {
 	case slices.ContainsFunc(s.MutedTypes, unknown) || pb.PushSettings_Preview_name[int32(s.Preview)] == "":
 		return entity.ErrFieldInvalid.With("settings", "has an unknown enum value in muted_types or preview")
+	case slices.ContainsFunc(s.MutedPeople, func(k pb.PersonNotice_Kind) bool { return pb.PersonNotice_Kind_name[int32(k)] == "" }):
+		return entity.ErrFieldInvalid.With("settings.muted_people", "has an unknown enum value")
 	case max(s.QuietFrom, s.QuietUntil) >= minutesPerDay:
 		return entity.ErrFieldInvalid.With("settings.quiet_from", fmt.Sprintf("and settings.quiet_until must be less than %d", minutesPerDay))
 	case entity.Zone(s.TimeZone) == nil:

@@ -232,9 +232,9 @@ func add(all *pb.ReactionCounts, member uint32, emoji string) {
 }
 
 // show converts counts to their API form. Where members are hidden from each other, it includes user IDs
-// only if seesAll is set.
+// only if seesAll is set. Visitors never see them.
 func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionCount {
-	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v)
+	named := (seesAll || !conversation.HidesMembers(v)) && !conversation.HasPerReaderVisibility(v) && !conversation.IsVisitor(v)
 	var shown []*pb.ReactionCount
 	for _, r := range all.GetEmoji() {
 		c := &pb.ReactionCount{Emoji: r.Emoji, Count: r.Count}
@@ -249,14 +249,14 @@ func show(v entity.Viewer, all *pb.ReactionCounts, seesAll bool) []*pb.ReactionC
 }
 
 func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsResponse, error) {
-	me, err := conversation.RequireReader(v)
+	me, scope, err := conversation.RequireReaderOrVisitor(v)
 	if err != nil {
 		return nil, err
 	}
 	if most := conversation.HistoryPage.Of(v); len(req.Seqs) > most {
 		return nil, entity.ErrTooManyItems.With("seqs", most)
 	}
-	scope, left := v.ReadScope(v.Caller()), maxRecounted
+	left := maxRecounted
 	v.PrefetchVisible(scope, v.EventsAt(req.Seqs...), len(req.Seqs))
 	resp := &pb.ListReactionsResponse{}
 	for _, seq := range req.Seqs {

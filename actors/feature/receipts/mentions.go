@@ -23,8 +23,8 @@ func validateMention(_ *policy.Policy, e *pb.TextEntity) error {
 // recordMentions records an unread mention for each member that a new message mentions. In a large
 // conversation, where members may not be subscribed, the first few also receive a Mentioned event.
 func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
-	members := mentioned(tx, tx.Head().Message, sent)
-	if len(members) == 0 {
+	members, all := mentioned(tx, tx.Head().Message, sent), conversation.MentionsAll(tx, sent)
+	if len(members) == 0 && !all {
 		return nil
 	}
 	seq := tx.Head().Message
@@ -36,8 +36,7 @@ func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
 			tx.Tell(entity.User(tx.Self().Tenant, m.UserId), told)
 		}
 	}
-	setMentions(tx, seq, numbers)
-	return nil
+	return setMentions(tx, seq, numbers, all)
 }
 
 // onMessageEdited updates the mentions of an edited message. Members who are mentioned only
@@ -52,8 +51,7 @@ func onMessageEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	for _, m := range mentioned(tx, edited.Seq, sent) {
 		numbers = append(numbers, m.Number)
 	}
-	setMentions(tx, edited.Seq, numbers)
-	return nil
+	return setMentions(tx, edited.Seq, numbers, conversation.MentionsAll(tx, sent))
 }
 
 func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
@@ -85,14 +83,23 @@ func addressed(tx *entity.Tx, sent *pb.MessageSent) []string {
 	return ids
 }
 
-// setMentions replaces the list of members whom a message mentions.
-func setMentions(tx *entity.Tx, seq uint64, members []uint32) {
+// setMentions replaces the list of members whom a message mentions. It returns an error if the message
+// newly mentions all members, and the caller may not do so.
+func setMentions(tx *entity.Tx, seq uint64, members []uint32, all bool) error {
 	key := pb.MentionsKey{Seq: seq}
 	old, had := conversation.Mentions.Get(tx, key)
-	if !had && len(members) == 0 {
-		return
+	if !had && len(members) == 0 && !all {
+		return nil
+	}
+	if all && !old.GetAll() {
+		if err := conversation.AuthorizeMentionAll(tx); err != nil {
+			return err
+		}
 	}
 	ordinal := tx.Event(seq).Ordinal()
+	if all != old.GetAll() {
+		conversation.SetMentioned(tx, 0, ordinal, all)
+	}
 	for _, number := range old.GetMembers() {
 		if !slices.Contains(members, number) {
 			conversation.SetMentioned(tx, number, ordinal, false)
@@ -103,9 +110,10 @@ func setMentions(tx *entity.Tx, seq uint64, members []uint32) {
 			conversation.SetMentioned(tx, number, ordinal, true)
 		}
 	}
-	if len(members) == 0 {
+	if len(members) == 0 && !all {
 		conversation.Mentions.Delete(tx, key)
-		return
+		return nil
 	}
-	conversation.Mentions.Put(tx, key, &pb.Mentions{Members: members})
+	conversation.Mentions.Put(tx, key, &pb.Mentions{Members: members, All: all})
+	return nil
 }

@@ -126,6 +126,5 @@ func advanceAuthorMarker(tx *entity.Tx, _ *pb.MessageSent) error {
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	conversation.MarkRevoked(tx, gone.Seq)
-	setMentions(tx, gone.Seq, nil)
-	return nil
+	return setMentions(tx, gone.Seq, nil, false)
 }

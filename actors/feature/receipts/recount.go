@@ -41,7 +41,7 @@ type logSummary struct {
 	ordinals []uint64            // ascending ordinals of the messages that can be unread
 	seqs     []uint64            // parallel to ordinals
 	own      map[string]uint64   // ordinal of the last message of each author
-	mentions map[uint32][]uint64 // ordinals of mentioning messages, by member number
+	mentions map[uint32][]uint64 // ordinals of mentioning messages, by member number, or 0 for all members
 }
 
 func readLog(v *entity.View) *logSummary {
@@ -53,7 +53,9 @@ func readLog(v *entity.View) *logSummary {
 			return true
 		}
 		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)
-		if row, found := conversation.Mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); found {
+		if row, found := conversation.Mentions.Get(v, pb.MentionsKey{Seq: e.Seq}); row.GetAll() {
+			log.mentions[0] = append(log.mentions[0], e.Ordinal())
+		} else if found {
 			for _, number := range row.Members {
 				log.mentions[number] = append(log.mentions[number], e.Ordinal())
 			}
@@ -66,7 +68,7 @@ func readLog(v *entity.View) *logSummary {
 // unread counts the messages after the last one that a member has read or written. It leaves
 // out messages from before they joined and those that they have deleted.
 func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint32) {
-	after := max(marker(v, m.Number).GetOrdinal(), m.JoinedOrdinal)
+	after := max(marker(v, m.Number).GetOrdinal(), m.JoinedOrdinal, m.HiddenOrdinal)
 	if m.UserId != "" { // An empty ID would match messages without an author.
 		after = max(after, l.own[m.UserId])
 	}
@@ -80,7 +82,7 @@ func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint
 		}
 	}
 	of := 0
-	for _, ordinal := range l.mentions[m.Number] {
+	for _, ordinal := range slices.Concat(l.mentions[0], l.mentions[m.Number]) {
 		if ordinal > after && !hidden[ordinal] {
 			of++
 		}

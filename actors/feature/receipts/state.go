@@ -16,16 +16,25 @@ func summary(v *entity.View, req *pb.DialogSummaryRequest) (*pb.DialogSummaryRes
 		return nil, err
 	}
 	resp := &pb.DialogSummaryResponse{At: lastAt(v, m), Changed: req.Until != 0 && changed(v, m, req.Since, req.Until)}
+	resp.Deleted = isDeleted(v, m)
 	if present := m.Role != pb.Role_ROLE_UNSPECIFIED; present && req.Count {
 		resp.Unread, resp.Mentions = conversation.Unread(v, m, conversation.ReadPosition(v, m))
 	}
 	return resp, nil
 }
 
+// isDeleted reports whether m deleted the chat and has received no message since.
+func isDeleted(v *entity.View, m *pb.Member) bool {
+	if !m.ChatDeleted || lastAt(v, m) != 0 {
+		return false
+	}
+	return m.Role == pb.Role_ROLE_UNSPECIFIED || m.HiddenOrdinal == v.Head().Ordinal // Newer messages may have expired.
+}
+
 // lastAt returns the time of the last message that m may read, or 0. Restricted posts count only for their
 // author, because checking their audience would require querying other entities.
 func lastAt(v *entity.View, m *pb.Member) int64 {
-	head, scope := v.Head(), entity.ReadScope{Intervals: m.Readable}
+	head, scope := v.Head(), conversation.UnclearedScope(m)
 	if conversation.HasPosts(v) {
 		scope.Hidden = func(seq uint64) bool {
 			if !conversation.IsRestrictedPost(v, seq) {
@@ -80,7 +89,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := &pb.DialogState{Head: lastOf(v, m)}
+	now := &pb.DialogState{Head: lastOf(v, m), Deleted: isDeleted(v, m)}
 	if !conversation.HasPerReaderVisibility(v) {
 		if last := lastMessage(v, conversation.DeliveredScope(v, m)); last != nil {
 			now.Last = last.Wire()
@@ -91,6 +100,10 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 		now.Unread, now.Mentions = conversation.Unread(v, m, read)
 		now.Read, now.Delivered = read.Seq, delivered(v, m, read)
 		showPeer(v, m, now)
+		now.RequestMessagesLeft, now.RequestPending = conversation.RequestMessagesLeft(v, m)
+		if wait := conversation.SlowModeWait(v, m); wait > 0 {
+			now.SlowModeUntil = v.Now().Add(wait).UnixMilli()
+		}
 	}
 	resp := &pb.StateResponse{State: now}
 	if author := now.Last.GetBy(); req.CheckAuthor && author != "" && conversation.Of(v).Type != pb.Conversation_DIRECT {
@@ -115,10 +128,11 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 	}
 	is := conversation.Of(v)
 	return &pb.DialogInfo{
-		Type: is.Type, Name: is.Name, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
-		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures,
+		Type: is.Type, Name: is.Name, Photo: is.Photo, PageOf: is.PageOf, Members: conversation.VisibleMemberCount(is, m), Large: is.Large,
+		Role: m.Role, Permissions: is.Permissions.CloneVT(), Signatures: is.Signatures, Username: is.Username,
 		Protected: conversation.ProtectionApplies(v, m, v.Head().Seq+1), ProtectedByMe: is.Type == pb.Conversation_DIRECT && slices.Contains(is.ProtectedBy, m.Number),
 		Discreet: conversation.Discreet(v, m), ParentId: is.ParentId, CustomRights: conversation.CustomRights(v, m),
+		SlowModeSeconds: uint32(conversation.SlowModeInterval(v, m).Seconds()),
 	}
 }
 

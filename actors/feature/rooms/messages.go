@@ -39,7 +39,7 @@ func send(tx *entity.Tx, req *pb.SendToRoomRequest) (*pb.SendToRoomResponse, err
 		return nil, entity.ErrFieldInvalid.With("priority", "must be LOW, HIGH or PRIORITY_UNSPECIFIED")
 	case req.Priority == pb.SendToRoomRequest_HIGH && me.Role < pb.Role_ADMIN && tx.Caller().Key() == "":
 		return nil, errRoomPriorityDenied
-	case req.Content.GetText() == nil && req.Content.GetCustom() == nil:
+	case req.Content.GetText() == nil && req.Content.GetCustom() == nil, req.Content.GetText().GetPreview() != nil:
 		return nil, errRoomContentNotSupported
 	}
 	if err := conversation.ValidateContent(tx, req.Content); err != nil {

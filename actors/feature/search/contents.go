@@ -10,14 +10,14 @@ import (
 	"kith/actors/text"
 )
 
-// textOf returns the searchable text of c.
+// textOf returns the searchable text of c. Spoilers are excluded, because a match would reveal them.
 func textOf(c *pb.Content) string {
-	link := c.GetLink()
-	if link == nil {
-		link = c.GetPost().GetLink()
+	link := conversation.LinkOf(c)
+	text, address := conversation.PlainText(conversation.MaskSpoilers(c)), link.GetUrl()
+	if c.GetText() != nil {
+		address = "" // The text already contains it.
 	}
-	text := conversation.PlainText(c)
-	for _, more := range [...]string{c.GetFile().GetName(), link.GetTitle(), link.GetUrl(), c.GetLocation().GetName(), c.GetContact().GetName()} {
+	for _, more := range [...]string{c.GetFile().GetName(), link.GetTitle(), address, c.GetLocation().GetName(), c.GetContact().GetName()} {
 		if text == "" {
 			text = more
 		} else if more != "" {
@@ -36,11 +36,12 @@ func kindsOf(c *pb.Content) (kinds []pb.SearchFilter_Kind) {
 		return nil
 	}
 	needs := conversation.RequiredRights(c)
+	linkOnly := conversation.LinkOf(c) != nil && len(c.GetPost().GetItems()) == 0
 	for kind, right := range [...]pb.Right_Kind{
 		pb.SearchFilter_IMAGE: pb.Right_SEND_IMAGES, pb.SearchFilter_VIDEO: pb.Right_SEND_VIDEOS, pb.SearchFilter_VOICE: pb.Right_SEND_VOICE,
 		pb.SearchFilter_FILE: pb.Right_SEND_FILES, pb.SearchFilter_LINK: pb.Right_SEND_LINKS,
 	} {
-		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // A link preview does not count as an image.
+		if right != 0 && needs.Has(right) && (!linkOnly || right == pb.Right_SEND_LINKS) { // A link preview does not count as an image.
 			kinds = append(kinds, pb.SearchFilter_Kind(kind))
 		}
 	}

@@ -182,7 +182,7 @@ func title(v *entity.View, _ *pb.SearchTitleRequest) (*pb.FoundConversation, err
 	if info.Name == "" {
 		return &pb.FoundConversation{}, nil // Do not reveal a page's follower count.
 	}
-	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Members: info.Members}, nil
+	return &pb.FoundConversation{ConversationId: v.Self().ID, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members}, nil
 }
 
 // members searches only the users that Groups.Members would list for the caller.

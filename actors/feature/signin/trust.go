@@ -63,6 +63,7 @@ func distrust(tx *entity.Tx) {
 func recordSignIn(tx *entity.Tx, req *pb.SignInDeviceRequest) {
 	way, device := req.First.Credential.Method, user.KnownDevices.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Method: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
+	entry.NetworkType, entry.Carrier = user.AllowedNetwork(tx, req.NetworkType, req.Carrier)
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:

@@ -29,7 +29,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if conversation.IsThread(tx) {
 		return nil, errCommentNotSchedulable
 	}
-	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At}
+	row := &pb.ScheduledMessage{Content: req.Content, Reply: req.Reply, At: req.At, WithoutSound: req.Silent}
 	if err := accept(tx, row, nil); err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ const timeToFetch = 12 * time.Hour
 // requireFiles rejects a message whose files would expire before the recipients can download them.
 func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	life, refs := conversation.FileTTL.Of(tx), conversation.Files(row.Content)
-	if life == policy.Unlimited || len(refs) == 0 {
+	if life == policy.Unlimited || len(refs) == 0 || row.Content.GetSticker().GetPack() != "" { // Stickers in packs do not expire.
 		return nil
 	}
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})
@@ -188,7 +188,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 		if row.Leaving {
 			continue
 		}
-		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: predatesReclaim(row, author), Refused: row.Refused}
+		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: predatesReclaim(row, author), Refused: row.Refused, Silent: row.WithoutSound}
 		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
@@ -265,6 +265,10 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		remove(tx, key, row)
 		return &pb.SendScheduledResponse{}, nil
 	}
+	if wait := slowModeWait(tx); wait > 0 {
+		tx.TellAt(key.AppendTo(nil), tx.Now().Add(wait), req)
+		return &pb.SendScheduledResponse{}, nil
+	}
 	author, err := user.QueryStatus(tx, tx.Caller().User)
 	if err != nil { // The author may be suspended, so retry later. An overloaded error would stall other timers.
 		tx.TellAt(key.AppendTo(nil), tx.Now().Add(authorRetryDelay), req)
@@ -280,6 +284,12 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		dispatch(tx, key)
 	}
 	return &pb.SendScheduledResponse{}, nil
+}
+
+// slowModeWait returns how long slow mode delays the caller's next scheduled message.
+func slowModeWait(tx *entity.Tx) time.Duration {
+	me, _ := conversation.Member(tx, tx.Caller().User)
+	return conversation.SlowModeWait(tx, me)
 }
 
 // refusedTTL is how long a message is kept after sending fails. It allows for an author who is on
@@ -301,7 +311,7 @@ func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	row.Leaving = true
 	scheduledMessages.Put(tx, key, row)
 	sendOrder.Delete(tx, sendOrderKey(key, row))
-	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
+	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content, Silent: row.WithoutSound}
 	if _, _, err := conversation.ReplyTarget(tx, row.Reply); err == nil {
 		send.Reply = row.Reply
 	}
@@ -331,6 +341,12 @@ func finishScheduled(tx *entity.Tx, req *pb.FinishScheduledRequest) (*pb.FinishS
 	case !row.Leaving: // The row was deleted by an erasure.
 	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // Never set a timer for a user who is being erased.
 		remove(tx, key, row)
+	case slowModeWait(tx) > 0: // Another message of the author was sent after dispatch.
+		row.Leaving = false
+		scheduledMessages.Put(tx, key, row)
+		sendOrder.Put(tx, sendOrderKey(key, row), &pb.ScheduledOrder{})
+		tx.TellAt(key.AppendTo(nil), tx.Now().Add(slowModeWait(tx)), &pb.SendScheduledRequest{Member: req.Member, Id: req.Id})
+		tx.SignalTo([]uint64{tx.Caller().Number}, &pb.ScheduledChanged{})
 	default:
 		row.Leaving, row.Refused = false, true
 		scheduledMessages.Put(tx, key, row)

@@ -3,6 +3,7 @@
 package translations
 
 import (
+	"cmp"
 	"time"
 
 	"kith/actors/conversation"
@@ -32,7 +33,7 @@ var (
 			"length."})
 
 	translation   = policy.NewPurpose("translation", 1, "to send the text of messages you select to a translation service, without identifying you", Translates)
-	transcription = policy.NewPurpose("transcription", 1, "to send voice messages you select to a transcription service, without identifying you", Transcribes)
+	transcription = policy.NewPurpose("transcription", 1, "to send the audio of voice messages and videos you select to a transcription service, without identifying you", Transcribes)
 
 	quotas = entity.TableBy[pb.TranslationQuotaKey]()
 )
@@ -49,8 +50,12 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 	if err := egress.Check(v.Event(req.Seq), message); err != nil {
 		return nil, err
 	}
-	voice := message.Content.GetVoice()
-	return &pb.OriginalResponse{Text: egress.RedactedText(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
+	voice, video := message.Content.GetVoice(), message.Content.GetVideo()
+	return &pb.OriginalResponse{
+		Text:       egress.RedactedText(conversation.MaskSpoilers(message.Content)),
+		Recording:  cmp.Or(voice.GetMedia(), video.GetMedia()).GetRef(),
+		DurationMs: cmp.Or(voice.GetDurationMs(), video.GetDurationMs()),
+	}, nil
 }
 
 func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.TranslationAllowedResponse, error) {

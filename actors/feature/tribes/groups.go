@@ -217,7 +217,7 @@ func groupCard(v *entity.View, req *pb.TribeGroupCardRequest) (*pb.TribeGroupCar
 		return nil, conversation.ErrNotFound
 	}
 	me, _ := conversation.Member(v, v.Caller().User)
-	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil
+	return &pb.TribeGroupCard{ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule, Role: me.GetRole()}, nil
 }
 
 func removeGroup(tx *entity.Tx, req *pb.RemoveTribeGroupRequest) (*pb.RemoveTribeGroupResponse, error) {

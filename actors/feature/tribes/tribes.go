@@ -363,6 +363,9 @@ func validateAndClaimName(tx *entity.Tx) error {
 }
 
 func mayFetchFile(v *entity.View, req *pb.MayFetchTribeFileRequest) (*pb.MayFetchTribeFileResponse, error) {
+	if conversation.MayFetchPhoto(v, req.Ref) {
+		return &pb.MayFetchTribeFileResponse{Yes: true}, nil
+	}
 	_, _, err := require(v)
 	if cover := conversation.CoverFor(v); cover != nil && cover.Media.Ref == req.Ref {
 		return &pb.MayFetchTribeFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil

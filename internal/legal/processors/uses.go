@@ -31,6 +31,8 @@ var (
 	code         = Field{"code", "Your sign-in code"}
 	origin       = Field{"origin", "The operating system, city and network the code was requested from"}
 	signsIn      = Field{"sign_in", "When you sign in to this server"}
+	ipAddress    = Field{"ip_address", "Your IP address and browser type"}
+	mapArea      = Field{"map_area", "The area shown on the map, which can be where you or the people you chat with are"}
 	hashStart    = Field{"password_hash", "Five characters of your password’s hash, which match many other passwords"}
 
 	// impersonal marks a key that holds no personal data, such as the tenant's name.
@@ -41,7 +43,7 @@ var (
 var (
 	Translator = declare("Translation", "Translates messages you select, with your consent.",
 		key{"text", text}, key{"language", language})
-	Transcriber = declare("Voice transcription", "Transcribes voice messages you select, with your consent.",
+	Transcriber = declare("Voice transcription", "Transcribes voice messages and videos you select, with your consent.",
 		key{"sound", sound})
 
 	Moderation = declare("Assistant moderation", "Checks questions and answers for prohibited content.",
@@ -60,6 +62,10 @@ var (
 		key{"object", file})
 	Backups = declare("Backups", "Stores backups of this server.",
 		key{"backup", everything})
+
+	// MapTiles covers the requests that browsers send directly to the tile host.
+	MapTiles = declare("Street maps", "Sends map images to your browser when you view a map.",
+		key{"address", ipAddress}, key{"tile", mapArea}, key{"Referer", impersonal})
 
 	// WebPush covers browser push services. The capitalized keys are HTTP headers. Topic is a keyed hash
 	// that reveals only which notifications replace each other.

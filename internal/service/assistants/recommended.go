@@ -21,6 +21,7 @@ var reasons = map[pb.Recommendation_Reason]string{
 	pb.Recommendation_SHARED_TAG: "it is like a tribe of the asker",
 	pb.Recommendation_INTEREST:   "it matches an interest of the asker",
 	pb.Recommendation_NEAR_TRIBE: "it is near a tribe of the asker",
+	pb.Recommendation_VIEWED:     "it matches an interest of the asker", // The grant does not cover the browsing history.
 }
 
 // recommend adds the asker's recommended tribes to the prompt. Recommended posts and meetups are only

@@ -44,11 +44,16 @@ type File struct {
 	object   string
 	offset   int64    // start of this size within the object
 	checksum []uint32 // the expected CRC-32C; empty if unknown
+	embedded []byte   // the content of a built-in sticker, which has no object
 }
 
 // Find checks that who may download the file at place, and returns it in the requested size.
 func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
 	f := &File{service: s, who: who, place: place, size: size}
+	if f.embedded = builtinSticker(place.GetRef()); f.embedded != nil {
+		f.Kind, f.Mime, f.Bytes = pb.FileMetadata_IMAGE, "image/webp", int64(len(f.embedded))
+		return f, nil
+	}
 	found, err := f.locate()
 	if err != nil {
 		return nil, err
@@ -103,6 +108,9 @@ func (f *File) begin() (end func(), err error) {
 }
 
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
+	if f.embedded != nil {
+		return openEmbedded(f.embedded[from : from+bytes]), nil
+	}
 	s := f.service
 	for {
 		if bytes < f.Bytes && s.IsCorrupt(f.name()) { // Ranges cannot be verified, so resuming would complete a corrupt download.
@@ -143,7 +151,7 @@ func (r *Download) Context() context.Context { return r.file.service.group.Conte
 // Read implements io.Reader. If a full download fails its checksum, Read returns ErrLost instead of the
 // final bytes.
 func (r *Download) Read(b []byte) (int, error) {
-	if time.Since(r.asked) >= recheckInterval {
+	if r.file.embedded == nil && time.Since(r.asked) >= recheckInterval {
 		r.asked = time.Now()
 		_, err := r.file.locate()
 		if err = errors.Join(err, r.allowed()); err != nil {

@@ -36,7 +36,7 @@ type postImage struct {
 
 // post builds the template data for a post. Locations, contacts, voice messages and documents are omitted.
 func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
-	content, at := item.Content, time.UnixMilli(item.At).UTC()
+	content, at := conversation.MaskSpoilers(item.Content), time.UnixMilli(item.At).UTC()
 	p := &post{
 		Path: req.path(item.Seq), At: at, Day: req.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
 		words: conversation.PlainText(content),

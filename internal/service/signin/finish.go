@@ -115,7 +115,7 @@ type signInAttempt struct {
 }
 
 func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
-	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App); err != nil {
+	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App, rq.installation.NetworkType, rq.installation.Carrier); err != nil {
 		return nil, err // Fail before a login name is reserved.
 	}
 	if req.Reclaim && req.SignUp {
@@ -138,6 +138,7 @@ func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse
 	entered, err := call[*pb.SignInDeviceResponse](rq, rq.as(in.user), &pb.SignInDeviceRequest{
 		First: in.first, Second: in.second, Create: in.create, Reclaim: in.reclaim, Replaces: in.replaces,
 		Model: rq.installation.Model, Os: rq.installation.Os, App: rq.installation.App,
+		NetworkType: rq.installation.NetworkType, Carrier: rq.installation.Carrier,
 		Network: rq.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
 	if err != nil {
@@ -210,11 +211,18 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 	return signInAttempt{user: held.GetUserId(), first: in.first, create: true}, err
 }
 
-// newUserID derives an opaque user ID. Its 60 bits exceed the size of a user number, so a longer ID would
-// not reduce collisions.
+// userIDChars is the length of a generated user ID. Its 60 bits exceed the size of a user number, so a
+// longer ID would not reduce collisions.
+const userIDChars = 12
+
+// IsGeneratedID reports whether id has the form of the IDs that users get when they sign up.
+func IsGeneratedID(id string) bool {
+	return len(id) == userIDChars && strings.Trim(id, "abcdefghijklmnopqrstuvwxyz234567") == ""
+}
+
+// newUserID derives an opaque user ID.
 func (rq *request) newUserID(from ...string) string {
-	const chars = 12
-	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:chars])
+	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:userIDChars])
 }
 
 // check verifies the answer to a challenge. The result identifies a user only for a passkey.

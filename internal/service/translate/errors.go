@@ -20,13 +20,13 @@ var (
 	errTranslationServiceUnavailable = entity.DefineError(entity.Overloaded, "translation_service_unavailable",
 		"the {service} service is not responding; try again later")
 	errTooLong = entity.DefineError(entity.TooLarge, "voice_too_long_to_transcribe",
-		"voice messages longer than 5 minutes or larger than 10 MB cannot be transcribed")
+		"recordings with more than 5 minutes or 10 MB of audio cannot be transcribed")
 	errTranscriptionNotConfigured = entity.DefineError(entity.Unsupported, "transcription_not_configured",
 		"transcription is not available on this server")
 	errNotTranscribable = entity.DefineError(entity.Invalid, "not_transcribable",
-		"only voice messages stored on this server can be transcribed")
+		"only voice messages and videos stored on this server can be transcribed")
 	errUnsupportedVoiceFormat = entity.DefineError(entity.Invalid, "unsupported_voice_format",
-		"this voice message cannot be transcribed: {detail}")
+		"this message cannot be transcribed: {detail}")
 	errTranslationNotConfigured = entity.DefineError(entity.Unsupported, "translation_not_configured",
 		"translation is not available on this server")
 	errTextTooLongToTranslate = entity.DefineError(entity.TooLarge, "text_too_long_to_translate",

@@ -2,7 +2,7 @@ package translate
 
 import (
 	"context"
-	"io"
+	"errors"
 	"time"
 
 	"kith/actors/conversation"
@@ -16,9 +16,6 @@ import (
 const (
 	// maxVoice limits the length of a recording. overrun allows for recorders that stop slightly late.
 	maxVoice, overrun = 5 * time.Minute, time.Second
-	// maxVoiceBytes limits a recording's size, because several copies are held in memory. It allows 5
-	// minutes at 256 kbit/s.
-	maxVoiceBytes = 10 << 20
 	// minSeconds is the minimum quota charge for a request that loads a recording, even if it then fails.
 	minSeconds = 10
 	// maxTranscriptBytes is four times the size of a transcript of 5 minutes of very fast speech.
@@ -38,7 +35,7 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !conversation.IsFile(original.Voice):
+	case !conversation.IsFile(original.Recording):
 		return nil, errNotTranscribable
 	case time.Duration(original.DurationMs)*time.Millisecond > maxVoice+overrun:
 		return nil, errTooLong
@@ -51,7 +48,7 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	if err := v.spend(minSeconds); err != nil {
 		return nil, err
 	}
-	sound, err := v.loadRecording(original.Voice)
+	sound, err := v.loadRecording(original.Recording)
 	if err != nil {
 		return nil, err
 	}
@@ -80,32 +77,20 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	return &pb.TranscribeResponse{Text: r.text}, nil
 }
 
-// loadRecording downloads a recording with the caller's permissions and strips its metadata.
+// loadRecording reads a recording with the caller's permissions, and returns only its audio.
 func (v *request) loadRecording(ref string) (none media.Speech, err error) {
 	f, err := v.Files.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Original)
 	if err != nil {
 		return none, err
 	}
-	if f.Bytes > maxVoiceBytes {
-		return none, errTooLong
-	}
-	body, err := f.Open(0, f.Bytes, func() error { return nil })
-	if err != nil {
-		return none, err
-	}
-	defer body.Close()
-	file := make([]byte, f.Bytes)
-	if _, err := io.ReadFull(body, file); err != nil {
-		return none, err
-	}
-	sound, err := media.SpeechOf(file)
+	sound, err := media.SpeechOf(f.ReaderAt(), f.Bytes)
 	switch {
-	case err != nil:
+	case errors.Is(err, media.ErrNotSpeech), errors.Is(err, files.ErrScattered):
 		return none, errUnsupportedVoiceFormat.With(err)
-	case sound.Length > maxVoice+overrun:
+	case errors.Is(err, media.ErrSpeechTooLarge), sound.Length > maxVoice+overrun:
 		return none, errTooLong
 	}
-	return sound, nil
+	return sound, err
 }
 
 func (v *request) callTranscriber(r recording) (text string, err error) {

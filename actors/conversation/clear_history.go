@@ -1,0 +1,70 @@
+package conversation
+
+import (
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// A member clears the history for themselves by advancing Member.hidden_through, so the cost is independent of
+// the number of messages. Member.readable stays unchanged, because it also records the membership.
+
+// HideThrough deletes the events up to seq for m only, and returns m's new hidden_through. It leaves the read
+// marker unchanged, because a peer can observe it.
+func HideThrough(tx *entity.Tx, m *pb.Member, seq uint64, deleteChat bool) uint64 {
+	key := memberKey(tx, m.UserId)
+	seq = max(m.HiddenThrough, entity.ReadScope{Intervals: m.Readable}.Last(min(seq, tx.Head().Seq)))
+	m = Members.Edit(tx, key)
+	m.HiddenThrough, m.HiddenOrdinal, m.ChatDeleted = seq, tx.Head().Ordinal, deleteChat
+	if next := firstMessage(tx, max(seq, m.Since)+1); next.Seq != 0 { // m may be unable to read earlier messages.
+		m.HiddenOrdinal = next.Ordinal - 1
+	}
+	Members.Put(tx, key, m)
+	if info := Info.Edit(tx); seq > info.HiddenThrough {
+		info.HiddenThrough = seq
+		Info.Put(tx, info)
+	}
+	RecordHidden(tx, m, nil)
+	return seq
+}
+
+// UnclearedScope returns m's readable ranges without the cleared history. It includes the messages that m
+// deleted individually.
+func UnclearedScope(m *pb.Member) entity.ReadScope {
+	scope := entity.ReadScope{Intervals: unclearedIntervals(m)}
+	if through := m.HiddenThrough; through != 0 {
+		scope.Hidden = func(seq uint64) bool { return seq <= through }
+	}
+	return scope
+}
+
+// unclearedIntervals clips m's readable ranges, so that scans skip the cleared history. The last cleared event
+// stays in range to preserve m's position in the log, and the caller must hide it.
+func unclearedIntervals(m *pb.Member) []*pb.Interval {
+	for i, in := range m.Readable {
+		if in.From <= m.HiddenThrough && (in.Through == 0 || m.HiddenThrough <= in.Through) {
+			return append([]*pb.Interval{{From: m.HiddenThrough, Through: in.Through}}, m.Readable[i+1:]...)
+		}
+	}
+	return m.Readable
+}
+
+// ErasesCleared reports whether cleared messages are erased once no member has them. Groups and channels keep
+// them for future members.
+func ErasesCleared(v entity.Viewer) bool {
+	is := Of(v).GetType()
+	return is == pb.Conversation_DIRECT || is == pb.Conversation_SAVED
+}
+
+// ClearedByAll reports whether a cleared message must be erased, because every member has cleared or deleted
+// it. It ignores assistants.
+func ClearedByAll(v entity.Viewer, seq uint64) bool {
+	if !ErasesCleared(v) || seq > Of(v).HiddenThrough {
+		return false
+	}
+	for _, m := range Members.Scan(v, nil) {
+		if seq > m.HiddenThrough && !entity.IsAssistant(m.UserId) && !Hidden.Has(v, pb.HiddenMessageKey{Member: m.Number, Seq: seq}) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,26 @@
+package conversation
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+)
+
+// web/src/messages/spans.test.ts checks that the web client links exactly the marked parts of these texts.
+func TestHasLink_MatchesWebClient(t *testing.T) {
+	data, err := os.ReadFile("testdata/bare_links.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cases []string
+	if err := json.Unmarshal(data, &cases); err != nil {
+		t.Fatal(err)
+	}
+	for _, marked := range cases {
+		text := strings.NewReplacer("⟦", "", "⟧", "").Replace(marked)
+		if got, want := hasLink(text), text != marked; got != want {
+			t.Errorf("hasLink(%q) = %v, want %v", text, got, want)
+		}
+	}
+}

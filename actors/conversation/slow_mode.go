@@ -1,0 +1,60 @@
+package conversation
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// maxSlowModeSeconds is the longest slow mode interval. It matches Telegram.
+const maxSlowModeSeconds = 3600
+
+// SlowModeInterval returns the minimum time between m's messages. It returns 0 if slow mode is off, or if m
+// is a moderator, an assistant or not a current member. m may be nil.
+func SlowModeInterval(v entity.Viewer, m *pb.Member) time.Duration {
+	seconds := Of(v).GetSlowModeSeconds()
+	if seconds == 0 || !isCurrent(m) || entity.IsAssistant(m.UserId) || LocalRights(v, m)&ModeratorRights != 0 {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// SlowModeWait returns how long m must wait before sending the next message. m may be nil.
+func SlowModeWait(v entity.Viewer, m *pb.Member) time.Duration {
+	return remaining(v, m.GetLastSentAt(), SlowModeInterval(v, m))
+}
+
+// EnforceSlowMode records that the caller sent a message, or returns an error if it is too early. Without
+// slow mode, it uses only the conversation row, which is already loaded.
+func EnforceSlowMode(tx *entity.Tx) error {
+	if Of(tx).GetSlowModeSeconds() == 0 {
+		return nil
+	}
+	me := lookupMember(tx, tx.Caller())
+	if SlowModeInterval(tx, me) == 0 {
+		return nil
+	}
+	if wait := SlowModeWait(tx, me); wait > 0 {
+		return errSlowModeWait.With(waitLabel(wait))
+	}
+	me = me.CloneVT()
+	me.LastSentAt = tx.Now().UnixMilli() // The row outlives the membership, so rejoining does not reset the wait.
+	Members.Put(tx, memberKey(tx, me.UserId), me)
+	return nil
+}
+
+// remaining returns the rest of an interval that began at start (Unix milliseconds). It returns 0 if start
+// is in the future, which indicates a wrong clock.
+func remaining(v entity.Viewer, start int64, interval time.Duration) time.Duration {
+	elapsed := v.Now().Sub(time.UnixMilli(start))
+	if elapsed < 0 {
+		return 0
+	}
+	return max(0, interval-elapsed)
+}
+
+// waitLabel returns wait as an error parameter, rounded up to whole seconds.
+func waitLabel(wait time.Duration) entity.Label {
+	return DurationLabel((wait + time.Second - 1).Truncate(time.Second))
+}

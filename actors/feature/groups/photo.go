@@ -1,0 +1,35 @@
+package groups
+
+import (
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+)
+
+// changePhoto sets or removes the photo, and notifies the members.
+func changePhoto(tx *entity.Tx, ref string) error {
+	switch info := conversation.Of(tx); {
+	case ref == info.Photo:
+		return nil
+	case info.Type == pb.Conversation_TRIBE:
+		return entity.ErrFieldInvalid.With("photo", "is not supported in tribes; set a cover with Tribes.Change")
+	}
+	if err := conversation.SetPhoto(tx, ref); err != nil {
+		return err
+	}
+	kind := pb.GroupActivity_PHOTO_CHANGED
+	if ref == "" {
+		kind = pb.GroupActivity_PHOTO_REMOVED
+	}
+	conversation.Audit(tx, &pb.AdminLogEntry{What: pb.AdminLogEntry_SETTING_CHANGED, Name: "photo"})
+	conversation.RecordActivity(tx, tx.Emit(&pb.GroupPhotoChanged{}), kind, tx.Caller().User)
+	return nil
+}
+
+// forgetPhoto removes the photo if an erased member uploaded it, because their files are erased with them.
+func forgetPhoto(tx *entity.Tx, erased *pb.Member) {
+	if erased != nil && erased.Number == conversation.Of(tx).GetPhotoBy() {
+		conversation.DropPhoto(tx)
+		tx.EmitAnonymous(&pb.GroupPhotoChanged{})
+	}
+}

@@ -1,0 +1,18 @@
+package server
+
+import (
+	"kith/gateway/httpapi"
+	"kith/internal/service/previews"
+)
+
+func (n *Node) previewService() service {
+	var s *previews.Service
+	return service{
+		Open: func() error {
+			s = previews.New(previews.Deps{Config: n.Config.LinkPreviews, Registry: n.registry, Node: n.Host, Files: n.Files, Pool: n.outbound})
+			return nil
+		},
+		Mount: func(h *httpapi.Server) error { return s.Mount(h) },
+		Stop:  infallible(func() { s.Stop() }), StopAt: stopRequests,
+	}
+}

@@ -1,0 +1,61 @@
+package files
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"path"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/internal/media"
+)
+
+// StoreReduced stores a reduced copy of an image as a file of who, and returns its ref and metadata. The
+// limits of an upload apply, and so does its expiry if the file is never sent.
+func (s *Service) StoreReduced(who entity.Caller, baseName string, image []byte) (string, *pb.FileMetadata, error) {
+	image, err := s.reduce(who, image)
+	if err != nil {
+		return "", nil, err
+	}
+	_, mime := media.Sniff(bytes.NewReader(image), int64(len(image)))
+	begun, err := s.Begin(who, &pb.BeginFileRequest{RequestId: rand.Text(), Name: baseName + "." + path.Base(mime), Mime: mime, Bytes: uint64(len(image))})
+	if err != nil {
+		return "", nil, err
+	}
+	if _, err := s.Write(who, begun.Ref, Chunk{Body: func(context.Context) io.Reader { return bytes.NewReader(image) }}); err != nil {
+		_, deleteErr := call[*pb.DeleteFileResponse](s, who, &pb.DeleteFileRequest{Ref: begun.Ref}) // It would count toward max_uploads.
+		return "", nil, errors.Join(err, deleteErr)
+	}
+	stored, err := call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: begun.Ref})
+	return begun.Ref, stored.GetFile().GetMetadata(), err
+}
+
+// reduce returns an image's medium thumbnail, or the cleaned image if it is too small to have one.
+func (s *Service) reduce(who entity.Caller, image []byte) ([]byte, error) {
+	owner, endTransfer, err := s.transfers.begin(who)
+	if err != nil {
+		return nil, err
+	}
+	defer endTransfer()
+	endTurn, err := owner.acquireCleaner(s.group.Context())
+	if err != nil {
+		return nil, err
+	}
+	defer endTurn()
+	if !s.transfers.chargeDelay(who, 0) {
+		return nil, media.ErrBusy
+	}
+	var out bytes.Buffer
+	info, err := s.cleaner.Image(s.group.Context(), &out, bytes.NewReader(image), int64(len(image)))
+	s.transfers.chargeDelay(who, info.HeldUp)
+	if err != nil {
+		return nil, err
+	}
+	if info.MediumBytes > 0 {
+		return out.Bytes()[info.Bytes:][:info.MediumBytes], nil
+	}
+	return out.Bytes()[:info.Bytes], nil
+}
