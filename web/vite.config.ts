@@ -23,6 +23,18 @@ function shrinkCentrifuge(code: string, id: string) {
     .code;
 }
 
+/**
+ * shrinkMarkdown halves markdown-it. It replaces the table of 2,000 named HTML entities with the common ones,
+ * and omits the URL encoders, which messages/markdown-parser.ts turns off.
+ */
+function shrinkMarkdown(code: string, id: string) {
+  if (!id.includes('/node_modules/markdown-it/')) return null;
+  const entities = JSON.stringify({ '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"', '&nbsp;': '\u00a0' });
+  return code
+    .replace(/^import .* from "entities";$/m, `const decodeHTMLStrict = (name) => (${entities})[name] ?? name;`)
+    .replace(/^import .*(mdurl|punycode) from .*$/gm, 'const $1 = {};');
+}
+
 // The output of `make web` is committed and embedded in the server. The service worker has a fixed file
 // name, because browsers check that URL for updates. It reads files.json to find the assets to cache for
 // offline use.
@@ -30,6 +42,7 @@ export default defineConfig({
   plugins: [
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
     { name: 'shrink-centrifuge', apply: 'build', transform: shrinkCentrifuge },
+    { name: 'shrink-markdown', apply: 'build', transform: shrinkMarkdown },
   ],
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
@@ -53,6 +66,6 @@ export default defineConfig({
       },
     },
   },
-  server: { proxy: { '/connection': { target: server, ws: true }, '/v1': server } },
+  server: { proxy: { '/connection': { target: server, ws: true }, '/v1': server, '/map.json': server } },
   test: { include: ['src/**/*.test.ts'], environment: 'node', testTimeout: 60_000 }, // Tests with huge inputs must pass on a busy machine.
 });

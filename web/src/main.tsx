@@ -24,6 +24,7 @@ import { Conversation } from './messages/conversation.tsx';
 import { nearby, nearbyEnabled } from './nearby/state.ts';
 import './people/requesters.ts';
 import { followRequests } from './people/follows.ts';
+import { unreadPersonNotices } from './people/notices.ts';
 import { incomingFriendRequests } from './people/pending-friends.ts';
 import './profiles/appearance.ts';
 import './profiles/export-state.ts';
@@ -55,7 +56,7 @@ function App() {
       ) : null}
       {reminderDue.value && <Lazy load={() => import('./catchup/reminders.tsx')} what="ReminderBanner" quiet />}
       <div
-        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
+        class={`frame ${at.at === 'settings' ? 'settings' : near ? 'wide' : at.at === 'ask' ? 'wide enquiry' : at.at === 'tribes' ? 'tribes' : 'chat'}${at.at === 'chat' || at.at === 'public' || ('page' in at && at.page) || ('who' in at && at.who) ? ' deep' : ''}`}
         key={language.value}
       >
         <NavRail />
@@ -80,6 +81,9 @@ function App() {
       </div>
       <Menu />
       <SheetHost />
+      {at.at === 'chats' && at.stickers && (
+        <Lazy load={() => import('./stickers/pack.tsx')} what="StickerPackLink" props={{ id: at.stickers }} quiet />
+      )}
       <Toast />
     </>
   );
@@ -87,14 +91,14 @@ function App() {
 
 function NavRail() {
   const { at } = route.value;
-  const asked = incomingFriendRequests().length + followRequests.value.length;
+  const asked = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
     <nav class="rail" aria-label="Kith">
       <a href="#/" class="home" aria-label="Kith">
         <Logo />
       </a>
-      <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat')}>
+      <a class="go" href="#/" aria-current={here(at === 'chats' || at === 'chat' || at === 'public')}>
         <Icon name="chats" />
         <span>{t.chats}</span>
         {unread.value > 0 && (
@@ -119,7 +123,7 @@ function NavRail() {
         {asked > 0 && (
           <span class="badge">
             {formatNumber(asked)}
-            <span class="sr"> {t.requests}</span>
+            <span class="sr"> {unreadPersonNotices.value ? t.unreadWord : t.requests}</span>
           </span>
         )}
       </a>
@@ -152,12 +156,14 @@ function NavRail() {
 
 function Chat() {
   const at = route.value;
+  if (at.at === 'public') return <Lazy load={() => import('./public/directory.tsx')} what="PublicRoute" props={at} />;
   if (at.at === 'chat' && at.room)
     return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
   if (at.at === 'chat' && !dialog)
     return (
       <Lazy
+        key={at.conversation}
         load={() => import('./groups/join.tsx')}
         what="JoinScreen"
         props={{ conversation: at.conversation, link: at.link }}

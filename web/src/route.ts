@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 
 export type Route =
-  | { at: 'chats' }
+  | { at: 'chats'; stickers?: string }
   | {
       at: 'chat';
       conversation: number;
@@ -13,9 +13,10 @@ export type Route =
       room?: boolean;
       link?: string;
     }
+  | { at: 'public'; username: string } // Without a username, the list of public chats.
   | { at: 'tribes'; path: string[] } // See tribes/tribes.tsx.
   | { at: 'nearby'; places?: boolean }
-  | { at: 'people'; who: string }
+  | { at: 'people'; who: string; activity?: boolean }
   | { at: 'ask'; who: string }
   | { at: 'settings'; page: string };
 
@@ -32,6 +33,10 @@ const read = (): Route => {
       room: b === 'room',
       link: b === 'join' ? c : undefined,
     };
+  if (at === 'people-activity') return { at: 'people', who: '', activity: true };
+  if (at === 'stickers') return { at: 'chats', stickers: a };
+  if (at === 'public') return { at, username: '' };
+  if (at && /^@[\w.-]+$/.test(at)) return { at: 'public', username: at.slice(1) };
   if (at === 'nearby') return { at, places: a === 'places' };
   try {
     if (at === 't')
@@ -55,6 +60,8 @@ addEventListener('click', (e) => {
 export const toChat = (conversation: number, further?: number | 'details' | 'files' | 'room') =>
   `#/c/${conversation}${further ? `/${further}` : ''}`;
 export const toPerson = (id = '') => `#/people${id && `/${encodeURIComponent(id)}`}`;
+/** toUsername returns the URL of the user or public chat with a username. */
+export const toUsername = (username: string) => `#/@${username}`;
 export const toTribe = (...path: (number | string)[]) => ['#/t', ...path.map(encodeURIComponent)].join('/');
 /** toComment returns the URL of a comment, given the URL of its post. */
 export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment/${seq}` : post);

@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import jsQR from 'jsqr';
 import { axe, accessibilityViolations } from './accessibility.test.mjs';
 import { smsGateway, mailServer, oidcProvider } from './signin-services.mjs';
+import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { shared, until } from './fixture.mjs';
@@ -83,6 +84,7 @@ class Device {
   async enters(fields) {
     for (const [name, text] of Object.entries(fields))
       await this.page.getByPlaceholder(name, { exact: true }).fill(text);
+    if (fields['6-digit code']?.length === 6) return; // A complete code submits the form.
     await this.page.keyboard.press('Enter');
   }
 
@@ -146,6 +148,43 @@ class Device {
     return jsQR(Uint8ClampedArray.from(dots.split(',')), width, height).data;
   }
 }
+
+withAccounts(
+  'a new user creates a group with a photo, and a friend signs up through its link',
+  [],
+  async ({ device }) => {
+    const photoIn = ({ page }) => page.locator('.talk img[src^="blob:"]').first().waitFor();
+    const ann = await device({ ...phone, permissions: ['clipboard-read', 'clipboard-write'] });
+    await ann.byCode();
+    await ann.namesHerself();
+    await ann.press('New chat, group or channel');
+    await ann.press('Group or channel');
+    await ann.page.getByPlaceholder('Name').fill('Boats');
+    const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), ann.press('Add photo')]);
+    await chooser.setFiles(await sampleImage('bay'));
+    await ann.press('Save');
+    await ann.looksAt('Change photo');
+    await ann.press('Create');
+    await photoIn(ann);
+    await ann.looksAt('You created the group');
+    await ann.press('Copy invite link');
+    await ann.sees('Copied');
+
+    const bob = await device(phone);
+    await bob.page.goto('about:blank');
+    await bob.page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
+    await bob.sees('You’ve been invited');
+    await bob.byCode(undefined, 'bob@example.org');
+    await bob.enters({ 'Your name': 'Bob' });
+    await bob.done();
+    await photoIn(bob);
+    await bob.press('Join');
+    await bob.sees('You joined');
+    await ann.sees(/Bob\W+joined/);
+    await bob.page.reload();
+    await bob.sees(/Ann\W+created the group/);
+  },
+);
 
 withAccounts(
   'an account begins with a mail, gets a passkey and a second device, and outlives the first',

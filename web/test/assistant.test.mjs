@@ -337,3 +337,18 @@ browserTest(
     await page.getByRole('region', { name: 'Bob' }).getByText('generated').waitFor();
   },
 );
+
+browserTest('an answer has quotes, nested lists and folded reasoning', async (fixture) => {
+  const { model, ann } = await withModel(fixture);
+  await agrees(ann);
+  await opensTalk(ann);
+  await ann.writes('What to pack?');
+  (await model.asked()).ends('Hmm\n</think>\n> Pack light\n\n1. Clothes\n   - Hat\n2. Water\n\n```sh\ntide\n```');
+  await ann.log.getByRole('button', { name: 'Message options' }).nth(1).waitFor({ state: 'attached' });
+  await ann.log.getByRole('blockquote').getByText('Pack light').waitFor();
+  await ann.log.locator('ol[start] ul').getByText('Hat').waitFor();
+  assert.deepEqual(await ann.reads(/Hmm|think/g), []);
+  await fixture.screenshot(ann, 'reasoning');
+  await ann.log.getByText('Reasoning').click();
+  await ann.sees('Hmm');
+});

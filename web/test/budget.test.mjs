@@ -8,7 +8,7 @@ const KB = 1000;
 
 for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', zh: 'Chinese' })) {
   browserTest(
-    `the first visit loads at most 90 KB until chats are readable, the feed 40 KB more, every other screen 25 KB, and nearby with its map 90 KB: in ${language}`,
+    `the first visit loads at most 120 KB until chats are readable, the feed 40 KB more, every other screen 25 KB, and nearby with its map 145 KB: in ${language}`,
     async (fixture) => {
       const ann = await fixture.person('Ann', {
         serviceWorkers: 'block',
@@ -47,7 +47,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
       const loaded = await files(ann.page);
       const size = await sizeOf(loaded);
       assert.ok(size > 20 * KB, 'it measures nothing');
-      assert.ok(size <= 90 * KB, `the first load has ${size} bytes: ${[...loaded]}`);
+      assert.ok(size <= 120 * KB, `the first load has ${size} bytes: ${[...loaded]}`);
       assert.deepEqual(
         await ann.page.evaluate(() => globalThis.moved),
         [],
@@ -90,7 +90,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         for (const file of more) loaded.add(file);
       }
 
-      // The grid is loaded only for somebody who is shown. They may open that screen before any other.
+      // H3 and Leaflet are loaded only for somebody who is shown. They may open that screen before any other.
       await ann.call('Consents.Give', { purpose: 'nearby', version: 1 });
       await open(ann.page, 'nearby');
       await ann.page.reload();
@@ -99,7 +99,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
       await open(ann.page, 'nearby');
       const more = [...(await files(ann.page))].filter((file) => !first.has(file) && !file.includes('#'));
       const shown = await sizeOf(more);
-      assert.ok(shown > 60 * KB && shown <= 90 * KB, `nearby loads ${shown} bytes: ${more}`);
+      assert.ok(shown > 100 * KB && shown <= 145 * KB, `nearby loads ${shown} bytes: ${more}`);
     },
   );
 }

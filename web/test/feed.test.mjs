@@ -95,5 +95,14 @@ browserTest(
     await button('Turn off').click();
     await button('Turn on recommendations').click();
     await shows('Fjordless Scullers');
+
+    await ann.call('Browsing.Record', { conversation_id: await founds('Kiln Keepers', { tags: ['raku'] }) });
+    await until(1, async () => (await ann.call('Discovery.Find', { tag: 'raku' })).found?.length);
+    const viewed = page.getByRole('group', { name: 'Tagged “raku”, because you viewed Kiln Keepers' });
+    await page.getByRole('switch', { name: 'Use my viewing history' }).click();
+    await viewed.waitFor();
+    await fixture.screenshot(ann, 'recommended-viewed');
+    await page.getByRole('switch', { name: 'Use my viewing history' }).click();
+    await viewed.waitFor({ state: 'detached' });
   },
 );

@@ -639,3 +639,16 @@ browserTest(
     assert.equal((await widths(bob.log)).length, 1);
   },
 );
+
+browserTest('files: an audio file plays in the chat', async (fixture) => {
+  const { ann } = await fixture.chat();
+  await hands(ann, 'drop', sampleAudio(90));
+  await sends(ann);
+  const player = ann.log.getByRole('group', { name: 'sound.wav' });
+  await button(player, 'Play').click();
+  await player.getByRole('slider').fill('60');
+  await player.getByText(/1:(0[1-9]|[12])/).waitFor();
+  await button(player, 'Pause').click();
+  await button(player, 'Play').waitFor();
+  await fixture.screenshot(ann, 'audio-player');
+});

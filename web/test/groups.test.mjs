@@ -45,6 +45,10 @@ browserTest('a group passes 500 members and falls below 400: nobody misses anyth
     await together('Groups.Join')([p]);
     await talk(1);
   }
+  // In a large group, mentions are searched on the server.
+  await Promise.all(crowd.slice(200, 212).map((p, i) => p.call('Profiles.Change', { first_name: `Zelda ${i}` })));
+  await ann.field.fill('@zel');
+  await until(6, () => ann.page.getByRole('option', { name: 'Zelda' }).count());
   await ann.writes('a-1');
   for (let i = 1; i < 110; i += 10) {
     await together('Groups.Leave')(crowd.slice(i, i + 10));
@@ -61,6 +65,9 @@ browserTest('a group passes 500 members and falls below 400: nobody misses anyth
   await until(all, () => ann.reads(numbered));
   await bob.opens('The town');
   await until(all, () => bob.reads(numbered));
+  await bob.page.getByRole('heading', { name: 'The town' }).click();
+  await bob.page.getByRole('searchbox', { name: 'Search members' }).fill('zel');
+  await until(12, () => bob.page.getByRole('button', { name: /^Zelda/ }).count());
 });
 
 browserTest('after days away two tabs show what there is, with the right counts', async (fixture) => {

@@ -65,7 +65,9 @@ browserTest(
       .getByLabel('Starts')
       .fill(`${wall(72 * hour).slice(0, 10)}T07:30`);
     await sheet(ann).getByLabel('Address or link').fill('Sha Ha slipway');
-    await sheet(ann).getByLabel('Latitude, longitude').fill('22.38641, 114.27712');
+    await sheet(ann).getByLabel('City or coordinates').fill('22.38641, 114.27712');
+    await button(sheet(ann), '22.38641, 114.27712').click();
+    await sheet(ann).getByText('Within about 500 m').waitFor();
     await sheet(ann).getByRole('spinbutton', { name: 'Attendee limit' }).fill('2');
     await sheet(ann).getByRole('combobox', { name: 'Audience' }).selectOption('Everyone');
     await looked(fixture, ann, 'form');

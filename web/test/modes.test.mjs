@@ -164,7 +164,7 @@ browserTest('a menu offers only what the server allows', async (fixture) => {
     await page.getByRole('menuitem').first().waitFor();
     const all = await page.getByRole('menuitem').allInnerTexts();
     await page.keyboard.press('Escape');
-    return all.filter((name) => /^(Edit|Delete for everyone|Clear history)$/.test(name));
+    return all.filter((name) => /^(Edit|Delete for everyone)$/.test(name));
   };
   const about = (page, text) =>
     offered(page, () => page.getByRole('log').getByText(text, { exact: true }).click({ button: 'right' }));
@@ -196,7 +196,11 @@ browserTest('a menu offers only what the server allows', async (fixture) => {
     await page.getByRole('link', { name: 'Bob' }).first().click();
     assert.deepEqual(await about(page, 'by ann'), ['Delete for everyone']);
     assert.deepEqual(await about(page, 'by bob'), []);
-    assert.deepEqual(await offered(page, () => page.getByRole('button', { name: 'More' }).click()), []);
+    await page.getByRole('button', { name: 'More' }).click();
+    await page.getByRole('menuitem', { name: 'Clear history' }).click();
+    await page.getByRole('dialog', { name: 'Clear history' }).waitFor();
+    assert.equal(await page.getByRole('switch', { name: 'Also delete' }).count(), 0);
+    await page.getByRole('button', { name: 'Cancel' }).click();
     await page.clock.setSystemTime(Date.now() + 3_600_000 + 61_000);
     assert.deepEqual(await about(page, 'by ann'), []);
   } finally {

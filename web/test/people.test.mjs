@@ -1,6 +1,7 @@
 // People and each other: who may see and reach whom.
 
 import assert from 'node:assert/strict';
+import { sampleImage } from './samples.mjs';
 import { Server } from './server.mjs';
 import { browserTest } from './browser-test.mjs';
 import { shared, until, Fixture } from './fixture.mjs';
@@ -409,8 +410,8 @@ browserTest('one of two people deletes all messages: they are gone for both, and
   await ann.sees('c-2');
   await ann.page.getByRole('button', { name: 'More' }).click();
   await ann.page.getByRole('menuitem', { name: 'Clear history' }).click();
-  const sheet = ann.page.getByRole('dialog', { name: 'Delete all messages with Bob?' });
-  await sheet.getByText('for both of you').waitFor();
+  const sheet = ann.page.getByRole('dialog', { name: 'Clear history' });
+  await sheet.getByRole('switch', { name: 'Also delete for Bob' }).check();
   await sheet.getByRole('button', { name: 'Delete' }).click();
   for (const p of [ann, bob]) await p.seesNoMore('c-2');
   await ann.row('Bob').getByText('No messages yet').waitFor();
@@ -465,6 +466,66 @@ browserTest('who has somebody’s number in their address book finds them, and c
     await context.close();
     await server.stop();
   }
+});
+
+browserTest('a verification question shows its image to the sender of a friend request', async (fixture) => {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
+  await ann.page.getByRole('link', { name: 'Settings' }).click();
+  await ann.page.getByRole('link', { name: 'Privacy' }).click();
+  await ann.page.getByRole('button', { name: 'Friend requests' }).click();
+  const sheet = ann.page.getByRole('dialog');
+  await sheet.getByRole('radio').nth(2).check();
+  await sheet.getByLabel('Question 1').fill('Where is this?');
+  const saveWith = async (file) => {
+    const chooser = ann.page.waitForEvent('filechooser');
+    await sheet.getByRole('button', { name: 'Add image' }).click();
+    await (await chooser).setFiles(file);
+    await sheet.getByRole('button', { name: 'Save' }).click();
+  };
+  ann.refusals.push(400);
+  await saveWith({ name: 'broken.png', mimeType: 'image/png', buffer: Buffer.from('not an image') });
+  await sheet.getByRole('alert').waitFor();
+  await sheet.getByRole('button', { name: 'Remove image' }).click();
+  await saveWith(await sampleImage('bay', 640, 400));
+  await sheet.waitFor({ state: 'detached' });
+
+  await bob.page.evaluate((id) => location.assign(`#/people/${id}`), ann.id);
+  await bob.page.getByRole('button', { name: 'Add friend' }).click();
+  await until(640, () => bob.page.getByAltText('Image for this question').evaluate((img) => img.naturalWidth));
+});
+
+browserTest('a phone invites an imported contact, and reports its network type', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  for (const name of ['Bob', 'Cat', 'Dan']) {
+    const other = await fixture.apiUser(name);
+    await other.call('Consents.Give', { purpose: 'contacts', version: 1 });
+    await other.call('Contacts.Import', { contacts: [{ phone_number: '+4915100000077', first_name: 'Z' }] });
+  }
+  await ann.context.addInitScript(() => {
+    Object.defineProperty(navigator, 'connection', { value: { type: 'cellular' } });
+    navigator.share = async (data) => {
+      globalThis.sharedLink = data.url;
+    };
+  });
+  await ann.page.reload();
+  await ann.page.getByRole('link', { name: 'Settings' }).click();
+  await ann.page.getByRole('link', { name: 'Invite friends' }).click();
+  await ann.page.getByRole('button', { name: 'Import contacts' }).click();
+  const cards =
+    'BEGIN:VCARD\nFN:Zoe\nTEL:+4915100000077\nEND:VCARD\nBEGIN:VCARD\nFN:Max\nTEL:+4915100000078\nEND:VCARD\n';
+  await ann.page
+    .getByLabel('Choose a file')
+    .setInputFiles({ name: 'contacts.vcf', mimeType: 'text/vcard', buffer: Buffer.from(cards) });
+  await ann.page.getByRole('button', { name: 'Agree and import' }).click();
+  await ann.page.getByRole('button', { name: 'Delete imported contacts' }).waitFor();
+  await until(true, async () => (await ann.call('Contacts.ListInvitable')).contacts.some((c) => c.min_contacts));
+  await ann.page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+  await ann.page.getByText('3+ contacts on Kith').waitFor();
+  await ann.page.getByRole('button', { name: 'Invite Zoe' }).click();
+  assert.equal(new URL(await ann.page.evaluate(() => globalThis.sharedLink)).hash, `#/people/${ann.id}`);
+
+  await ann.page.getByRole('link', { name: 'Devices' }).click();
+  await ann.page.getByText('Mobile data').waitFor();
 });
 
 browserTest('how somebody looks to a person counts an old group that they share', async (fixture) => {

@@ -63,6 +63,26 @@ browserTest(
   },
 );
 
+browserTest(
+  'a friend request is pushed and opens the profile, and a muted follower appears only in the app',
+  async (fixture) => {
+    const { ann, bob, pushes } = await notified(fixture);
+    await ann.page.getByRole('switch', { name: 'New followers' }).uncheck();
+    await until(2, async () => (await ann.call('Push.Get')).settings.muted_people?.length);
+    await closesTab(ann);
+    await bob.call('Pages.Follow', { user_id: ann.id });
+    await bob.call('Friends.SendRequest', { user_id: ann.id });
+    await until(['Bob: Sent you a friend request'], () => pushes.shown());
+    await ann.opensApp();
+    await pushes.click();
+    await ann.page.getByRole('button', { name: 'Accept' }).waitFor();
+    await ann.page.getByRole('button', { name: /^Activity ?1$/ }).click();
+    await ann.page.getByRole('link', { name: 'Started following you' }).waitFor();
+    await until([], () => pushes.shown());
+    await until(false, async () => (await ann.call('Notices.ListPeople')).notices.some((n) => n.unread));
+  },
+);
+
 browserTest('a browser that blocks notifications, or has none, is told so', async (fixture) => {
   const ann = await fixture.person('Ann', { permissions: [] }); // All others are denied.
   await toSettings(ann);

@@ -199,12 +199,14 @@ async function withTribes(ann, all) {
     tags: ['sundays', '美食'],
     home,
   });
-  await max.call('Channels.Create', {
+  const tides = await max.call('Channels.Create', {
     request_id: 'tides',
     name: 'Harbour tide tables',
     description: 'High and low water, every morning at six.',
     public: true,
   });
+  await max.call('Groups.SetUsername', { conversation_id: tides.conversation_id, username: 'tide_tables' });
+  await max.says(tides.conversation_id, 'High water at 06:42 and 19:05.');
   for (const p of all) await p.call('Posts.View', { conversation_id, seqs: [seq] });
   return {
     ...(await withEvents(ann, all)),
@@ -302,6 +304,10 @@ async function town(fixture, ann) {
     'I put two in the car. The forecast says wind from the west until noon, so let us start early and be back for lunch. More at https://weather.example/harbour?day=sunday&hours=24',
   );
   await ann.says(direct, '👍');
+  await ann.call('Messages.Send', {
+    conversation_id: direct,
+    content: { sticker: { media: { ref: 'kith_sticker_thanks' } } },
+  });
   await ann.call('Reactions.React', { conversation_id: direct, request_id: 'r', seq, emoji: ['❤️'] });
   const greetings = [
     [tomas, 'See you tomorrow at the harbour, then'],
@@ -322,6 +328,12 @@ async function town(fixture, ann) {
     request_id: 'p2',
     seq: await max.says(group, 'Bring water, a hat, and something dry to wear afterwards'),
   });
+  const entities = [
+    { type: 'link', length: 5, value: 'https://tides.example' },
+    { type: 'spoiler', offset: 7, length: 11 },
+    { type: 'pre', offset: 19, length: 14, value: 'sh' },
+  ];
+  await sam.says(group, '', { content: { text: { text: 'Tides: low at noon\ntide --day sun', entities } } });
   await elena.says(group, 'Я возьму термос с чаем', { reply: { seq: first } });
   for (const [i, p] of all.entries())
     await p.call('Reactions.React', {
@@ -353,7 +365,7 @@ async function town(fixture, ann) {
     channel,
     'The harbour is closed on Friday morning. Boats that are in the water by Thursday evening can stay.',
   );
-  await fixture.group('Без названия и очень длинное имя группы', elena, ann);
+  const emptyGroup = await fixture.group('Без названия и очень длинное имя группы', elena, ann);
   const away = await fixture.direct(ann, sam);
   await ann.call('Dialogs.SetArchived', { request_id: 'a', conversation_id: away, archived: true });
   await ann.call('Dialogs.SetPinned', { request_id: 'b', conversation_id: group, place: 1 });
@@ -411,7 +423,15 @@ async function town(fixture, ann) {
   });
   await priya.call('Groups.Change', { conversation_id: unsent, permissions: { send: 'ADMIN' } });
   await ann.call('Timers.ChangeScheduled', { conversation_id: unsent, id, now: true });
+  const slow = await fixture.group('Town hall', priya, ann);
+  await priya.call('Groups.Change', { conversation_id: slow, slow_mode_seconds: 3600 });
+  await ann.says(slow, 'When does the pool open?');
+  const { conversation_id: sentRequest } = await ann.call('Directs.Open', {
+    user_id: (await fixture.apiUser('Noor')).id,
+  });
   return {
+    slow,
+    sentRequest,
     unsent,
     ...(await withFiles(fixture, ann, priya, tomas)),
     ...(await withTribes(ann, all)),
@@ -420,6 +440,7 @@ async function town(fixture, ann) {
     direct,
     group,
     channel,
+    emptyGroup,
     friend: tomas.id,
     contact: max.id,
     stranger: stranger.id,
@@ -478,7 +499,12 @@ async function withFiles(fixture, ann, priya, tomas) {
   });
   await send(priya, papers, { image: { ...(await image(priya, 3)), once: true } });
   await tomas.call('Profiles.Change', { request_id: 'photo', avatar: (await image(tomas, 2)).media.ref });
+  const cards = await fixture.group('Cards', ann, priya);
+  const preview = { url: 'https://tides.example/may', title: 'Tides in May', media: (await image(priya, 0)).media };
+  await send(priya, cards, { text: { text: preview.url, preview } });
+  await send(ann, cards, { contact: { name: 'Tomás', phone: '+1 202 555 0123', user_id: tomas.id } });
   return {
+    cards,
     photos,
     papers,
     samples: [...samples, table, { name: 'IMG_2041.heic', mimeType: 'image/heic', buffer: Buffer.alloc(2e6) }],
@@ -487,15 +513,19 @@ async function withFiles(fixture, ann, priya, tomas) {
 
 /** screens are the addresses, and what is to be clicked there: by its place, for the words differ. */
 const screens = ({
+  slow,
+  sentRequest,
   unsent,
   ann,
   priya,
   direct,
   group,
   channel,
+  emptyGroup,
   friend,
   contact,
   stranger,
+  cards,
   photos,
   papers,
   samples,
@@ -586,11 +616,66 @@ const screens = ({
         await page.locator('.page').evaluate((el) => el.scrollTo(0, 1e6));
       },
     ],
+    'empty-group': [`#/c/${emptyGroup}`],
+    'edit-group': [`#/c/${group}/details`, (page) => page.locator('.profile .button:has(.i-write)').click()],
     'about-channel': [`#/c/${channel}/details`],
+    'make-public': [
+      `#/c/${group}/details`,
+      (page) => page.getByRole('button', { name: /Make public|Сделать публичным/ }).click(),
+    ],
+    'public-chats': ['#/public'],
+    'public-chat': ['#/@tide_tables'],
     outside: ['#/c/1'],
     'chat-menu': [`#/c/${group}`, (page) => page.locator('.talk > .bar > .icon:last-child').click()],
+    'mute-menu': [
+      `#/c/${direct}`,
+      async (page) => {
+        await page.locator('.talk > .bar > .icon:last-child').click();
+        await item(page, 'quiet');
+      },
+    ],
+    'delete-chat': [
+      `#/c/${direct}`,
+      async (page) => {
+        await page.locator('.talk > .bar > .icon:last-child').click();
+        await item(page, 'bin');
+      },
+    ],
+    'slow-mode': [`#/c/${slow}`],
+    'sent-request': [`#/c/${sentRequest}`],
     'message-menu': [`#/c/${group}`, (page) => message(page)],
     emoji: [`#/c/${group}`, (page) => page.locator('.composer .icon:has(.i-smile)').click()],
+    formatting: [
+      `#/c/${group}`,
+      async (page) => {
+        await page.locator('#write').fill('Bring **water**');
+        await page.locator('#write').selectText();
+      },
+    ],
+    'emoji-completion': [`#/c/${group}`, (page) => page.locator('#write').fill(':thu')],
+    'open-link': [
+      `#/c/${group}`,
+      async (page) => {
+        await page.locator('#write').fill('');
+        await page.getByRole('link', { name: 'Tides', exact: true }).click();
+      },
+    ],
+    stickers: [
+      `#/c/${group}`,
+      async (page) => {
+        await page.locator('#write').fill('');
+        await page.locator('.composer .icon:has(.i-sticker)').click();
+      },
+    ],
+    'sticker-pack': ['#/stickers/builtin'],
+    'sticker-editor': [
+      `#/c/${group}`,
+      async (page) => {
+        await page.locator('#write').fill('');
+        await page.locator('.composer .icon:has(.i-sticker)').click();
+        await page.locator('.sticker-picker .button').click();
+      },
+    ],
     choosing: [
       `#/c/${group}`,
       async (page) => {
@@ -634,6 +719,14 @@ const screens = ({
         await item(page, 'poll');
       },
     ],
+    'share-contact': [
+      `#/c/${group}`,
+      async (page) => {
+        await page.locator('.composer .icon:has(.i-attach)').click();
+        await item(page, 'people');
+      },
+    ],
+    cards: [`#/c/${cards}`, (page) => page.locator('.link-image [src^=blob]').waitFor()],
     'files-photos': [`#/c/${photos}`, (page) => page.locator('.tile [src^=blob]').last().waitFor()],
     'files-papers': [`#/c/${papers}`, (page) => page.locator('.voice .sign').click()],
     'files-offer': [`#/c/${photos}`, offer(samples.slice(0, 1))],
@@ -685,6 +778,13 @@ const screens = ({
       async (page) => {
         await shown(page);
         await page.locator('.until').first().click();
+      },
+    ],
+    'nearby-filters': [
+      '#/nearby',
+      async (page) => {
+        await shown(page);
+        await page.locator('.one:has(.i-search)').click();
       },
     ],
     'nearby-consent': ['#/nearby', consent],
@@ -871,6 +971,8 @@ const screens = ({
       },
     ],
     people: ['#/people'],
+    'people-activity': ['#/people-activity'],
+    'invite-friends': ['#/settings/invite'],
     friend: [`#/people/${friend}`],
     'friends-by-tag': ['#/people', (page) => page.locator('.side .tabs button').nth(1).click()],
     tags: [`#/people/${friend}`, (page) => page.locator('.about button:has(.i-star)').click()],

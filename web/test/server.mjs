@@ -65,6 +65,7 @@ export class Server {
         '--set=log.level=warn',
         ...[
           'tenants.demo.profile=dev',
+          'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
           'storage.cache_bytes=16MiB',
           'storage.mem_table_bytes=8MiB',
           'storage.min_free_bytes=0',

@@ -1,6 +1,7 @@
 // Translations and transcripts. The other server is played here, and notes what it gets.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { sampleAudio, upload } from './samples.mjs';
@@ -121,7 +122,7 @@ browserTest(
     });
     await ann.log.getByRole('group', { name: 'Voice message' }).getByText('0:04').click({ button: 'right' });
     await ann.page.getByRole('menuitem', { name: 'Transcribe' }).click();
-    const sheet = ann.page.getByRole('dialog', { name: 'Transcribe voice messages' });
+    const sheet = ann.page.getByRole('dialog', { name: 'Transcribe audio' });
     await sheet.getByText('Ears Ltd, Ireland').waitFor();
     await fixture.screenshot(ann, 'transcript-consent');
     await button(sheet, 'Agree').click();
@@ -129,6 +130,18 @@ browserTest(
     await fixture.screenshot(ann, 'transcript');
     await bob.call('Messages.Revoke', { conversation_id: talk, seq });
     await ann.seesNoMore(spoken);
+
+    const buffer = await readFile(new URL('../../internal/media/testdata/video.mp4', import.meta.url));
+    const video = {
+      media: await upload(bob, { name: 'video.mp4', buffer }),
+      width: 320,
+      height: 200,
+      caption: 'Listen',
+    };
+    await bob.call('Messages.Send', { conversation_id: talk, content: { video } });
+    await ann.chooses('Transcribe', 'Listen');
+    await ann.sees(spoken);
+    await fixture.screenshot(ann, 'video-transcript');
 
     await ann.installWorker();
     await ann.page.evaluate(() => {

@@ -15,6 +15,7 @@ import {
   stopNewNumber,
   type SignInMethod,
 } from './credentials.ts';
+import { networkLabel } from '../profiles/network.ts';
 import { ownCredentials } from './state.ts';
 import { fetchSignInMethods, hasPasskeys, providers, toProvider, signInMethods } from './proofs.ts';
 import { showFailure } from './step.tsx';
@@ -212,6 +213,7 @@ function Entry({ entry: e }: { entry: SecurityEntry }) {
     e.detail,
     e.city,
     e.network,
+    networkLabel(e),
     ...doubts,
     e.server_key && strings.byKey(e.server_key),
   ];

@@ -66,12 +66,18 @@ export function errorMessage(no: unknown): string {
   );
 }
 
+const codeDigits = 6;
+
+function submitWhenComplete({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
+  if (input.value.match(/\p{Nd}/gu)?.length === codeDigits) input.form?.requestSubmit();
+}
+
 export function Form({ step: { says, shows, fields = [], main, others = [] } }: { step: Step }) {
   const form = useRef<HTMLFormElement>(null);
   const busy = useSignal(false);
   const refused = useSignal('');
   const inputs = () => [...(form.current?.querySelectorAll('input') ?? [])];
-  /** (inputs => If there is no input, focus the form so that screen readers start with its description. */
+  // If there is no input, focus the form so that screen readers start with its description.
   useEffect(() => (inputs()[0] ?? form.current)?.focus(), []);
   const run = async (act?: StepAction) => {
     if (busy.value) return;
@@ -99,7 +105,12 @@ export function Form({ step: { says, shows, fields = [], main, others = [] } }: 
       {shows}
       {fields.map(([name, kind]) => (
         <label class="field" key={name}>
-          <input {...kinds[kind]} placeholder={name} aria-label={name} />
+          <input
+            {...kinds[kind]}
+            placeholder={name}
+            aria-label={name}
+            onInput={kind === 'code' ? submitWhenComplete : undefined}
+          />
         </label>
       ))}
       <p class="small wrong" role="alert">

@@ -2,12 +2,13 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { encode } from 'uqr';
+import { QRCode } from '../ui/qr-code.tsx';
 import { installation, httpCall, sharedStorage, acceptTokens } from '../api/http.ts';
 import type { ApiError } from '../api/socket.ts';
 import { clearSession, saveSession, randomId, type Session } from '../api/session.ts';
 import type { FinishSignInRequest, Proof, SecondFactor } from '../api/types.gen.ts';
 import { formatList, formatDateTime, t } from '../i18n/all.ts';
+import { route } from '../route.ts';
 import { signUpRoute, reclaimedRoute } from './state.ts';
 import { addressKind } from './address.ts';
 import {
@@ -56,9 +57,10 @@ export function Welcome({ title, says, enter }: { title: string; says: string; e
 
 function first(title: string, says: string): Step {
   const { mail, sms, password_sign_up } = signInMethods.value!;
+  const invited = route.value.at === 'chat' && route.value.link;
   return {
     title,
-    says: says || (mail || sms ? strings.signInOrUp : ''),
+    says: says || (invited ? strings.invitedToChat : mail || sms ? strings.signInOrUp : ''),
     fields: [[names(), 'name']],
     main: [t.continue, (name) => onward(name, {})],
     others: [
@@ -66,7 +68,7 @@ function first(title: string, says: string): Step {
       ...services({}),
       [
         strings.useOtherDevice,
-        () => show({ title: strings.scan, says: strings.scanSays, shows: <QRCode />, others: [back()] }),
+        () => show({ title: strings.scan, says: strings.scanSays, shows: <LinkingCode />, others: [back()] }),
         'plain',
       ],
       (mail || sms) && [strings.usePassword, (name) => password(name, {}), 'plain'],
@@ -248,8 +250,8 @@ function second(
  */
 const [askEvery, drawEach] = [2000, 5];
 
-/** QRCode shows a sign-in QR code and polls until another device approves it. */
-function QRCode() {
+/** LinkingCode shows a sign-in QR code and polls until another device approves it. */
+function LinkingCode() {
   const link = useSignal('');
   useEffect(() => {
     let shown = true;
@@ -270,11 +272,5 @@ function QRCode() {
     };
   }, []);
   if (!link.value) return <div class="qr" />;
-  const { data, size } = encode(link.value, { border: 4 });
-  const dots = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
-  return (
-    <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={strings.qrCode}>
-      <path d={dots} />
-    </svg>
-  );
+  return <QRCode text={link.value} label={strings.qrCode} />;
 }

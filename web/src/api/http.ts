@@ -54,8 +54,8 @@ export const signInTenant = () => session()?.tenant ?? new URLSearchParams(locat
 
 /** installation returns the identity by which the server recognizes this browser, even after sign-out. */
 export function installation(): Installation {
-  const { model, os, app } = deviceInfo();
-  return { secret: (sharedStorage[secret] ??= randomId()), tenant: signInTenant(), model, os, app };
+  const { model, os, app, network_type } = deviceInfo();
+  return { secret: (sharedStorage[secret] ??= randomId()), tenant: signInTenant(), model, os, app, network_type };
 }
 
 /**

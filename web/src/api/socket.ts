@@ -85,7 +85,7 @@ export function connect(token: string, listener: Listener) {
   client = new Centrifuge(address(), {
     token,
     getToken,
-    data: deviceInfo(),
+    getData: async () => deviceInfo(), // The network can change between connections.
     timeout: timeouts.reply,
     minReconnectDelay: 300,
     maxReconnectDelay: 10_000,
@@ -295,5 +295,8 @@ export function deviceInfo() {
   const browser = first(['Edg', 'OPR', 'Firefox', 'Chrome', 'Safari']) ?? 'Browser';
   const model = { Edg: 'Edge', OPR: 'Opera' }[browser] ?? browser;
   const os = first(['Android', 'iPhone', 'iPad', 'Windows', 'Mac OS', 'CrOS', 'Linux']) ?? '';
-  return { model, os, sdk: 'centrifuge-js', app: 'Kith web' };
+  // Only some mobile browsers report the network type, and none reports the carrier.
+  const type = (navigator as { connection?: { type?: string } }).connection?.type;
+  const network_type = ['wifi', 'cellular', 'ethernet', 'bluetooth'].find((known) => known === type);
+  return { model, os, sdk: 'centrifuge-js', app: 'Kith web', network_type };
 }

@@ -39,6 +39,13 @@ export interface Methods {
    */
   'Messages.Delete': [DeleteRequest, DeleteResponse];
   /**
+   * ClearHistory deletes a conversation's messages for the caller only, and sends MessagesHidden to the
+   * caller's devices. Rejoining does not restore them. Current and former members can call it. For tribes,
+   * pages, comments and rooms, it fails with `clear_history_unsupported`. To clear a direct conversation for
+   * both users, call Directs.Clear.
+   */
+  'Messages.ClearHistory': [ClearHistoryRequest, ClearHistoryResponse];
+  /**
    * Forward copies up to `max_forwards` messages to another conversation. The caller must be able to read
    * the originals, and needs the SEND right in the destination. It fails with `chat_protected` if the
    * source has content protection on, and with `daily_forward_limit_reached` beyond
@@ -52,7 +59,8 @@ export interface Methods {
   'Messages.Limits': [MessageLimitsRequest, MessageLimitsResponse];
   /**
    * History returns a page of up to `history_page` messages. Current and former members can call it, and
-   * receive only the messages that they may read. Other callers get `conversation_not_found`.
+   * receive only the messages that they may read. So can the non-members of a public chat, who poll it
+   * because they cannot subscribe. Other callers get `conversation_not_found`.
    */
   'Messages.History': [HistoryRequest, HistoryResponse];
   /**
@@ -360,7 +368,8 @@ export interface Methods {
    * Matching is asynchronous: matches appear in List and trigger ContactChanged, usually within a second.
    * A number matches only if its owner allows FIND_BY_NUMBER (see Privacy.Set), and a hidden number is
    * indistinguishable from an unregistered one. The server retries unmatched numbers, so users who sign up
-   * later appear after several hours. It stores only a keyed hash of each number.
+   * later appear after several hours, with a notice in Notices.ListPeople. It stores only a keyed hash of
+   * each number.
    *
    * Importing a number again updates its name. Send about 200 contacts per request to stay under the 64
    * KiB request limit. New numbers count toward `max_contact_lookups`; above that limit, the call fails
@@ -373,6 +382,12 @@ export interface Methods {
    * effect.
    */
   'Contacts.Forget': [ForgetContactsRequest, ForgetContactsResponse];
+  /**
+   * ListInvitable returns a page of the caller's imported contacts that match no user, for an "Invite
+   * friends" screen. Each has a coarse count of the other users who imported the same number. A user who is
+   * hidden from the caller is listed like an unregistered number.
+   */
+  'Contacts.ListInvitable': [ListInvitableRequest, ListInvitableResponse];
   /** List returns the devices on which the caller is signed in. */
   'Devices.List': [ListDevicesRequest, ListDevicesResponse];
   /**
@@ -425,7 +440,7 @@ export interface Methods {
   'Receipts.Sharing': [SharingRequest, SharingResponse];
   /**
    * List returns a page of the caller's dialogs, most recently active first. By default it excludes
-   * archived dialogs, hidden dialogs and message requests.
+   * archived dialogs, hidden dialogs and message requests. It always excludes deleted chats.
    */
   'Dialogs.List': [ListDialogsRequest, ListDialogsResponse];
   /**
@@ -476,7 +491,7 @@ export interface Methods {
   'Directs.Open': [OpenDirectRequest, OpenDirectResponse];
   /**
    * Accept accepts a message request and moves it to the caller's chat list. Replying, reacting or calling
-   * Open also accepts it. The sender is not notified, but can now see the caller's read receipts.
+   * Open also accepts it. The sender receives OwnRightsChanged, and can now see the caller's read receipts.
    */
   'Directs.Accept': [AcceptDirectRequest, AcceptDirectResponse];
   /**
@@ -499,6 +514,16 @@ export interface Methods {
   'Notices.List': [ActivityRequest, ActivityResponse];
   /** MarkSeen marks the caller's notices as read. */
   'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
+  /**
+   * ListPeople returns the caller's notices about friends, followers and contacts, newest first. The server
+   * keeps up to 20 of each kind, each for `activity_ttl`.
+   *
+   * To limit spam, a user receives about 20 notices of one kind per day at most, and one of each kind per
+   * week about the same person. Use Friends.Requests and the Pages service for the complete lists.
+   */
+  'Notices.ListPeople': [ListPersonNoticesRequest, ListPersonNoticesResponse];
+  /** MarkPeopleSeen marks the notices that ListPeople returns as read. */
+  'Notices.MarkPeopleSeen': [MarkPersonNoticesSeenRequest, MarkPersonNoticesSeenResponse];
   /**
    * Create publishes a meetup with the caller as its organizer. It requires the SEND and ORGANISE rights.
    * Minors can organize meetups only in hidden tribes. If the organizer leaves the tribe, their meetups
@@ -581,7 +606,7 @@ export interface Methods {
    * members. A search for the kind MEETUP is ordered by date instead. A request without filters returns
    * everything except pages.
    *
-   * Minors can search only for tribes and channels, and cannot filter by district
+   * Minors can search only for tribes, groups and channels, and cannot filter by district
    * (`discovery_adults_only`). It fails with `discovery_disabled` if the policy key `discovery` is off.
    */
   'Discovery.Find': [DiscoverRequest, DiscoverResponse];
@@ -589,7 +614,8 @@ export interface Methods {
    * Recommend suggests tribes that the caller has not joined, along with public posts and meetups, and
    * gives a reason for each. The caller must be an adult who has consented to the purpose
    * "recommendations". Suggestions are based on the caller's interests and on the tags and areas of the
-   * caller's tribes, never on chats or browsing history.
+   * caller's tribes, never on chats. With consent to "browsing_recommendations", they also use the tags of
+   * the tribes in the caller's browsing history (Browsing.List).
    */
   'Discovery.Recommend': [RecommendRequest, RecommendResponse];
   /**
@@ -665,7 +691,7 @@ export interface Methods {
   'Files.Link': [LinkFileRequest, LinkFileResponse];
   /**
    * Shared returns a page of a conversation's messages that have attachments, newest first. It includes
-   * only messages that the caller can read, and omits view-once images.
+   * only messages that the caller can read, and omits stickers, link previews and view-once images.
    */
   'Files.Shared': [SharedFilesRequest, SharedFilesResponse];
   /**
@@ -754,6 +780,12 @@ export interface Methods {
   /** Members returns a page of a conversation's members. The caller must be a member. */
   'Groups.Members': [GroupMembersRequest, GroupMembersResponse];
   /**
+   * Activity lists the changes that clients show between messages, such as joins and renames, newest
+   * first. The caller must be a member, and gets only the changes within their visible history. Channels
+   * and large groups do not record who joined or left, and tribes record nothing.
+   */
+  'Groups.Activity': [GroupActivityRequest, GroupActivityResponse];
+  /**
    * Invite adds users to a conversation or sends them invitations. It requires the INVITE right.
    *
    * A user receives an invitation instead of being added if their privacy settings do not let the caller
@@ -825,10 +857,23 @@ export interface Methods {
    */
   'Groups.SetRole': [SetRoleRequest, SetRoleResponse];
   /**
-   * Change updates a conversation's name, announcement or settings, and sends GroupChanged. It requires
-   * CHANGE_INFO for the name and announcement, and CHANGE_SETTINGS for the other fields.
+   * Change updates a conversation's name, photo, announcement or settings. It requires CHANGE_INFO for the
+   * name, photo and announcement, and CHANGE_SETTINGS for the other fields.
    */
   'Groups.Change': [ChangeGroupRequest, ChangeGroupResponse];
+  /**
+   * SetUsername makes a group or channel public under a username, or private if the username is empty, and
+   * sends GroupChanged. Only the owner can call it, and only an adult can make a chat public. Chats and
+   * users share one namespace and the rules of Profiles.ClaimName.
+   *
+   * Any signed-in user who is not banned can find a public chat and read it with Messages.History.
+   * Messages from before it became public stay hidden from non-members and from users who join later.
+   *
+   * Making a chat public turns off `history_hidden`, and changes the join rule INVITED to OPEN. Making it
+   * private sets the join rule to INVITED. A chat also becomes private if someone else claims its new
+   * username at the same moment.
+   */
+  'Groups.SetUsername': [SetGroupUsernameRequest, SetGroupUsernameResponse];
   /** Dissolve permanently closes a conversation and removes all its members. Only the owner can call it. */
   'Groups.Dissolve': [DissolveRequest, DissolveResponse];
   /**
@@ -1040,9 +1085,23 @@ export interface Methods {
   /**
    * Find returns a page of the visible users around the caller's area. The caller must also be visible
    * (`nearby_visibility_required`), and both users must allow SEE_NEARBY. Results are capped at
-   * `nearby_people`, so in a crowded area one user may see another without being seen.
+   * `nearby_people`, so in a crowded area one user may see another without being seen. The caller's stored
+   * filters apply after this cap (see SetFilters).
    */
   'Nearby.Find': [FindNearbyRequest, FindNearbyResponse];
+  /**
+   * Recheck reports which users on a page of Find are no longer listed, for example because they have
+   * hidden. Call it every few seconds while the list is on screen; it runs no search and uses no daily quota.
+   * It fails with `nearby_list_expired` after the caller's area or duration changes.
+   */
+  'Nearby.Recheck': [RecheckNearbyRequest, RecheckNearbyResponse];
+  /**
+   * SetFilters replaces the filters for the caller's Find results. Filters are private, and do not change who
+   * can see the caller. They require consent to the purpose "nearby", and are deleted when it is withdrawn.
+   */
+  'Nearby.SetFilters': [SetNearbyFiltersRequest, SetNearbyFiltersResponse];
+  /** GetFilters returns the caller's filters. */
+  'Nearby.GetFilters': [GetNearbyFiltersRequest, GetNearbyFiltersResponse];
   /** Open returns the ID of the caller's page, creating the page if necessary. */
   'Pages.Open': [OpenPageRequest, OpenPageResponse];
   /** Get reports whether the caller follows a user or has requested to. */
@@ -1186,6 +1245,30 @@ export interface Methods {
    * the caller's devices. It fails with `status_too_long` beyond `max_status_chars`.
    */
   'Presence.SetStatus': [SetStatusRequest, SetStatusResponse];
+  /**
+   * Fetch returns the title, description and image of a web page. The image is stored as one of the
+   * caller's files, and is omitted if it cannot be fetched or stored. The page and the image are each
+   * limited to 5 seconds, 2 MiB and 3 redirects.
+   *
+   * It fails with `link_previews_disabled` if the caller or the operator has turned previews off, and with
+   * `too_many_link_previews` beyond 30 calls per minute, or 3 at once.
+   */
+  'Previews.Fetch': [FetchPreviewRequest, FetchPreviewResponse];
+  /**
+   * Set adds or removes the preview of one of the caller's text messages. It emits MessageEdited, but
+   * does not change `edited_at`. Use it when a message is sent before Fetch returns.
+   *
+   * A preview can be removed at any time. Adding one fails with `link_preview_too_late` more than a
+   * minute after the message was sent or edited.
+   */
+  'Previews.Set': [SetPreviewRequest, SetPreviewResponse];
+  /** Settings reports whether the server fetches previews for the caller. */
+  'Previews.Settings': [PreviewSettingsRequest, PreviewSettingsResponse];
+  /**
+   * SetEnabled turns Fetch on or off for all of the caller's devices. The caller still sees the previews
+   * that other users send.
+   */
+  'Previews.SetEnabled': [SetPreviewsEnabledRequest, SetPreviewsEnabledResponse];
   /** Get returns the caller's privacy setting for every action. */
   'Privacy.Get': [GetPrivacyRequest, GetPrivacyResponse];
   /**
@@ -1228,7 +1311,7 @@ export interface Methods {
   /**
    * ClaimName sets the caller's username and releases their previous one. Usernames are case-insensitive.
    * Unless `relaxed_usernames` is set, they have 5 to 32 letters, digits and underscores, and start with a
-   * letter. It fails with `username_taken` if another user has the username.
+   * letter. It fails with `username_taken` if another user or a public chat has the username.
    */
   'Profiles.ClaimName': [ClaimNameRequest, ClaimNameResponse];
   /**
@@ -1237,7 +1320,7 @@ export interface Methods {
    */
   'Profiles.DropName': [DropNameRequest, DropNameResponse];
   /**
-   * Find returns the ID of the user with a username. Any user may call it. It fails with
+   * Find returns the ID of the user or public chat with a username. Any user may call it. It fails with
    * `username_not_found` if the username is unused, or if it belongs to a minor and the caller is an adult
    * stranger.
    */
@@ -1534,6 +1617,39 @@ export interface Methods {
   'Credentials.StopReclaim': [StopReclaimRequest, StopReclaimResponse];
   /** Log returns a page of the caller's security log, newest first. */
   'Credentials.Log': [SecurityLogRequest, SecurityLogResponse];
+  /** List returns the caller's installed packs and recently sent stickers. */
+  'Stickers.List': [ListStickersRequest, ListStickersResponse];
+  /** GetPack returns a pack with all of its stickers. The pack need not be installed. */
+  'Stickers.GetPack': [GetStickerPackRequest, GetStickerPackResponse];
+  /**
+   * CreatePack creates a pack from the caller's uploads, and installs it. It fails with
+   * `too_many_sticker_packs` beyond `max_sticker_packs`.
+   */
+  'Stickers.CreatePack': [CreateStickerPackRequest, CreateStickerPackResponse];
+  /** UpdatePack replaces the title and the stickers of a pack that the caller created. The last write wins. */
+  'Stickers.UpdatePack': [UpdateStickerPackRequest, UpdateStickerPackResponse];
+  /**
+   * DeletePack deletes a pack that the caller created, for all users. Stickers that were already sent
+   * remain in their chats.
+   */
+  'Stickers.DeletePack': [DeleteStickerPackRequest, DeleteStickerPackResponse];
+  /**
+   * Install adds a pack to the top of the caller's list, or moves it there. It fails with
+   * `too_many_sticker_packs` beyond `max_sticker_packs`.
+   */
+  'Stickers.Install': [InstallStickerPackRequest, InstallStickerPackResponse];
+  /**
+   * Uninstall removes a pack from the caller's list. The built-in pack and the caller's own packs cannot
+   * be uninstalled.
+   */
+  'Stickers.Uninstall': [UninstallStickerPackRequest, UninstallStickerPackResponse];
+  /** ClearRecent clears the caller's recently sent stickers. */
+  'Stickers.ClearRecent': [ClearRecentStickersRequest, ClearRecentStickersResponse];
+  /**
+   * TakeDown deletes any user's pack along with its images, so that they also disappear from sent
+   * messages. The deletion completes shortly after the call returns.
+   */
+  'Stickers.TakeDown': [TakeDownStickerPackRequest, TakeDownStickerPackResponse];
   /** Get returns a version of the terms, and how it differs from the version that the caller last accepted. */
   'Terms.Get': [GetTermsRequest, GetTermsResponse];
   /**
@@ -1588,8 +1704,8 @@ export interface Methods {
    */
   'Translations.Translate': [TranslateRequest, TranslateResponse];
   /**
-   * Transcribe converts a voice message of up to 5 minutes to text. The caller must be able to read the
-   * message, and the call can take several minutes.
+   * Transcribe converts a voice message or a video of up to 5 minutes to text. The provider receives only
+   * the audio track. The caller must be able to read the message, and the call can take several minutes.
    *
    * It fails with `transcription_consent_required` without the "transcription" consent, and with
    * `daily_transcription_limit_reached` beyond `transcribed_seconds_per_day`.
@@ -1719,6 +1835,7 @@ export type Query =
   | 'Consents.List'
   | 'Consents.History'
   | 'Contacts.List'
+  | 'Contacts.ListInvitable'
   | 'Devices.List'
   | 'Devices.Requirements'
   | 'People.Get'
@@ -1728,6 +1845,7 @@ export type Query =
   | 'Dialogs.List'
   | 'Dialogs.Sync'
   | 'Notices.List'
+  | 'Notices.ListPeople'
   | 'Meetups.Get'
   | 'Meetups.List'
   | 'Meetups.Mine'
@@ -1746,6 +1864,7 @@ export type Query =
   | 'Friends.Requests'
   | 'Groups.Get'
   | 'Groups.Members'
+  | 'Groups.Activity'
   | 'Groups.AddedBy'
   | 'Groups.Invitations'
   | 'Groups.Bans'
@@ -1761,6 +1880,8 @@ export type Query =
   | 'Interests.Get'
   | 'Nearby.State'
   | 'Nearby.Find'
+  | 'Nearby.Recheck'
+  | 'Nearby.GetFilters'
   | 'Pages.Get'
   | 'Pages.Requests'
   | 'Pages.Followers'
@@ -1775,6 +1896,7 @@ export type Query =
   | 'Posts.OfPerson'
   | 'Posts.Get'
   | 'Posts.Audience'
+  | 'Previews.Settings'
   | 'Privacy.Get'
   | 'Privacy.Exceptions'
   | 'Privacy.Explain'
@@ -1799,6 +1921,8 @@ export type Query =
   | 'Credentials.List'
   | 'Credentials.ShowLink'
   | 'Credentials.Log'
+  | 'Stickers.List'
+  | 'Stickers.GetPack'
   | 'Terms.Get'
   | 'Timers.AutoDelete'
   | 'Timers.Scheduled'
@@ -1861,6 +1985,7 @@ export interface Events {
   DialogChanged: DialogChanged;
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
+  PersonNoticesChanged: PersonNoticesChanged;
   ActivityChanged: ActivityChanged;
   MeetupChanged: MeetupChanged;
   AttendanceChanged: AttendanceChanged;
@@ -1882,6 +2007,7 @@ export interface Events {
   MemberRemoved: MemberRemoved;
   RoleChanged: RoleChanged;
   GroupChanged: GroupChanged;
+  GroupPhotoChanged: GroupPhotoChanged;
   GroupDissolved: GroupDissolved;
   MembersJoined: MembersJoined;
   InvitationReceived: InvitationReceived;
@@ -1895,6 +2021,7 @@ export interface Events {
   ProtectionChanged: ProtectionChanged;
   InterestsChanged: InterestsChanged;
   NearbyChanged: NearbyChanged;
+  NearbyFiltersChanged: NearbyFiltersChanged;
   PageOpened: PageOpened;
   FollowersChanged: FollowersChanged;
   Pinned: Pinned;
@@ -1923,6 +2050,7 @@ export interface Events {
   RoomStatusChanged: RoomStatusChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
+  StickersChanged: StickersChanged;
   TermsAccepted: TermsAccepted;
   AutoDeleteChanged: AutoDeleteChanged;
   ScheduledChanged: ScheduledChanged;
@@ -1994,6 +2122,42 @@ export type Event<T extends keyof Events = keyof Events> = {
   [K in T]: { type: K; body: Events[K] } & (K extends Signal ? Pushed : K extends 'Hole' ? Gap : Stored);
 }[T];
 
+export type GroupActivityKind =
+  | 'KIND_UNSPECIFIED'
+  | 'CHAT_CREATED'
+  /** `by` joined. */
+  | 'JOINED'
+  /** `by` added `user_ids`. */
+  | 'MEMBERS_ADDED'
+  /** `by` left. */
+  | 'LEFT'
+  /** `by` removed `user_ids`. */
+  | 'MEMBER_REMOVED'
+  | 'RENAMED'
+  | 'PHOTO_CHANGED'
+  | 'PHOTO_REMOVED';
+
+/** A GroupActivity is a change that clients show between messages, such as "Ann added Bob". */
+export interface GroupActivity {
+  /** The seq of the change's event, which orders it among the messages. */
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  /** What happened. */
+  kind?: GroupActivityKind;
+  /**
+   * The ID of the user who made the change. Empty in a channel, for an erased user, and for a non-member
+   * such as the app's backend.
+   */
+  by?: string;
+  /** Up to 5 of the added or removed users. An erased user's ID is empty. */
+  user_ids?: string[];
+  /** The number of added users that `user_ids` omits. */
+  others?: number;
+  /** For RENAMED, the new name. */
+  name?: string;
+}
+
 /**
  * A Role is a member's rank. The member's permissions also depend on custom roles and restrictions; see
  * Right.
@@ -2043,7 +2207,7 @@ export type RightKind =
   | 'COMMENT'
   | 'INVITE'
   | 'PIN'
-  /** Change the name and the announcement. */
+  /** Change the name, photo and announcement. */
   | 'CHANGE_INFO'
   /** Approve or decline join requests. The admin rank grants the rights from APPROVE to MANAGE_ROLES. */
   | 'APPROVE'
@@ -2060,7 +2224,9 @@ export type RightKind =
    * Add items to shared albums, which also requires SEND_IMAGES or SEND_VIDEOS. Members have this right
    * unless an admin turns it off.
    */
-  | 'ADD_TO_ALBUMS';
+  | 'ADD_TO_ALBUMS'
+  /** Mention all members of a group with a "mention_all" text entity. The admin rank grants this right. */
+  | 'MENTION_ALL';
 
 /** A CustomRole grants or denies rights to the members it is assigned to. */
 export interface CustomRole {
@@ -2150,7 +2316,7 @@ export interface Permissions {
   send?: Role;
   /** Who can invite users. Defaults to MEMBER. */
   invite?: Role;
-  /** Who can change the name and the announcement. Defaults to ADMIN. */
+  /** Who can change the name, photo and announcement. Defaults to ADMIN. */
   change_info?: Role;
   /** Who can pin messages. Defaults to ADMIN. In a direct conversation, both users can pin. */
   pin?: Role;
@@ -2210,6 +2376,8 @@ export interface SendRequest {
    * turned off, the call fails with `auto_delete_timer_changed`. Zero skips the check.
    */
   auto_delete_seconds?: number;
+  /** Notify the recipients without a sound. */
+  silent?: boolean;
 }
 
 export type ReadersKind =
@@ -2335,6 +2503,23 @@ export interface DeleteRequest {
 
 export type DeleteResponse = Record<string, never>;
 
+export interface ClearHistoryRequest {
+  conversation_id: number;
+  request_id?: string;
+  /**
+   * The last seq to delete. Set it to `head` in DialogState to keep messages that the device has not received
+   * yet. Zero deletes all messages.
+   */
+  through?: number;
+  /**
+   * Also remove the chat from the caller's list until its next message, unpin it and delete its draft. See
+   * `deleted` in DialogState. To remove a group permanently, leave it.
+   */
+  delete_chat?: boolean;
+}
+
+export type ClearHistoryResponse = Record<string, never>;
+
 /** HistoryRequest selects a page of messages by seq or by time. By default, it selects the latest messages. */
 export interface HistoryRequest {
   conversation_id: number;
@@ -2352,6 +2537,8 @@ export interface HistoryRequest {
    * capped at `history_page`.
    */
   limit?: number;
+  /** Omits the messages that the caller can read only because the chat is public. */
+  membership_only?: boolean;
 }
 
 /**
@@ -2400,18 +2587,28 @@ export interface Content {
 export interface Text {
   text?: string;
   entities?: TextEntity[];
+  /**
+   * A preview of one link, from Previews.Fetch. Its URL must appear in the text, with or without the
+   * scheme, or in a "link" entity. A Post uses its `link` field instead.
+   */
+  preview?: Link;
 }
 
 /**
  * A TextEntity applies formatting or meaning to a range of text. Offsets and lengths are in UTF-16 code
- * units, as in JavaScript, Java and NSString.
+ * units, as in JavaScript, Java and NSString. Entities can be nested, but must not overlap partially.
  */
 export interface TextEntity {
-  /** For example "mention", "bold" or "link". Unknown types are delivered unchanged. */
+  /**
+   * "bold", "italic", "underline", "strike", "spoiler", "code", "pre" (a code block), "quote", "link",
+   * "mention" or "hashtag". Unknown types are delivered unchanged.
+   */
   type?: string;
+  /** The start of the range. */
   offset?: number;
+  /** The length of the range, which must be non-empty and within the text. */
   length?: number;
-  /** A user ID, URL or language, depending on the type. */
+  /** For "mention", a user ID. For "link", an https, http, mailto or tel URL. For "pre", an optional language. */
   value?: string;
 }
 
@@ -2492,17 +2689,35 @@ export interface File {
   caption?: string;
 }
 
+/**
+ * A Sticker is an image that clients fit into a small square, without a background. For a sticker from a
+ * pack (see Stickers), send only `media.ref`; the server sets the other fields.
+ */
 export interface Sticker {
+  /** A sticker from any pack, or any image that the sender has uploaded. */
   media?: Media;
+  /** Represents the sticker where the image is not shown, such as in the chat list. */
   emoji?: string;
+  /** The ID of its pack, for Stickers.GetPack. Empty for an upload that is in no pack. */
   pack?: string;
 }
 
+/** A Link is a card for a web page. The sender supplies its content, so always show the URL's host too. */
 export interface Link {
+  /** The page's address. */
   url?: string;
+  /** Up to 200 characters in a text's preview. */
   title?: string;
+  /** Up to 300 characters in a text's preview. */
   description?: string;
+  /** An optional image. Sending it requires the SEND_IMAGES right. */
   media?: Media;
+  /** The image's width in pixels. */
+  width?: number;
+  /** The image's height in pixels. */
+  height?: number;
+  /** A ThumbHash placeholder to show while the image loads. */
+  blur?: string;
 }
 
 export interface Location {
@@ -2522,9 +2737,13 @@ export interface LiveLocation {
   seconds?: number;
 }
 
+/** A Contact is a card for a person. The sender supplies its content, and the server does not verify it. */
 export interface Contact {
+  /** Required. */
   name?: string;
+  /** An optional phone number. */
   phone?: string;
+  /** Set if the person has an account on this server. */
   user_id?: string;
 }
 
@@ -2587,6 +2806,8 @@ export interface MessageSent {
   auto_delete_seconds?: number;
   /** Set if a language model wrote the message, including on forwarded copies. */
   generated?: Generated;
+  /** Whether notifications for this message must not play a sound. */
+  silent?: boolean;
 }
 
 /**
@@ -2644,7 +2865,7 @@ export interface Generated {
   care?: boolean;
 }
 
-/** MessageEdited is sent to a conversation's members when a message is edited. */
+/** MessageEdited is sent to a conversation's members when a message is edited, or its link preview changes. */
 export interface MessageEdited {
   /** Seq of the message. */
   seq?: number;
@@ -3816,6 +4037,8 @@ export interface MissedOverviewResponse {
 export interface CreateChannelRequest {
   request_id: string;
   name?: string;
+  /** Optional. The ref of an image that the caller has uploaded. */
+  photo?: string;
   description?: string;
   /** Lets anyone subscribe. If the owner is an adult, the channel also appears in Discovery. */
   public?: boolean;
@@ -4232,7 +4455,7 @@ export interface SavedContact {
   at?: number;
   /** Whether the contact was matched by phone number and named from the address book. */
   imported?: boolean;
-  /** Whether the contact was matched only after the import. Clients show "joined" for a few days. */
+  /** Whether the contact is a new user who was matched after the import. Clients show "joined" for a few days. */
   newcomer?: boolean;
 }
 
@@ -4297,6 +4520,31 @@ export interface ForgetContactsRequest {
 
 export type ForgetContactsResponse = Record<string, never>;
 
+export interface ListInvitableRequest {
+  /** The cursor from the previous page. Empty for the first page. */
+  cursor?: string;
+}
+
+export interface ListInvitableResponse {
+  /** Up to 100, one per phone number, in no particular order. */
+  contacts?: InvitableContact[];
+  /** The cursor for the next page, which even an empty page can have. Empty on the last page. */
+  cursor?: string;
+}
+
+/**
+ * An InvitableContact is an address book entry without a matching user. It has no phone number, because the
+ * server stores only a hash.
+ */
+export interface InvitableContact {
+  /** As imported. */
+  first_name?: string;
+  /** As imported. */
+  last_name?: string;
+  /** How many other users have this number in their address books, rounded down to 0, 3, 6 or 11. */
+  min_contacts?: number;
+}
+
 /**
  * ContactChanged is sent to a user's devices when a contact is added, renamed or removed. Refetch the
  * contact with People.Get.
@@ -4358,6 +4606,10 @@ export interface DeviceItem {
   connected_at?: number;
   /** The city in which the device signed in, if known. */
   city?: string;
+  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
+  network_type?: string;
+  /** The mobile carrier, as reported by the app. */
+  carrier?: string;
 }
 
 export interface SignOutDeviceRequest {
@@ -4463,7 +4715,8 @@ export interface GetPeopleResponse {
 
 /**
  * PersonItem is a user's card. First and last names are visible to everyone, and the username is visible
- * to callers who may message the user. Other fields are empty if they are unset or hidden from the caller.
+ * to callers who may message the user. With `public_usernames`, an adult's username is visible to everyone.
+ * Other fields are empty if they are unset or hidden from the caller.
  */
 export interface PersonItem {
   user_id?: string;
@@ -4607,6 +4860,8 @@ export interface DialogInfo {
   type?: ConversationType;
   /** Empty for a direct conversation. Display the peer's name instead. */
   name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   /** The member count, including the owner. A page's followers see 0; use `followers` in PersonItem. */
   members?: number;
   /**
@@ -4629,6 +4884,8 @@ export interface DialogInfo {
   protected_by_me?: boolean;
   /** Whether the caller has discreet mode on. Other members cannot see this. */
   discreet?: boolean;
+  /** The username of a public group or channel. Clients should tell members that anyone can read it. */
+  username?: string;
   /** For a page, the owner's user ID. Display the owner's name as the title. */
   page_of?: string;
   /** The ID of the tribe that contains this group, or 0. */
@@ -4638,6 +4895,8 @@ export interface DialogInfo {
    * When set, it overrides both.
    */
   custom_rights?: MemberRights;
+  /** The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt. */
+  slow_mode_seconds?: number;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -4661,6 +4920,20 @@ export interface DialogState {
   peer_delivered?: number;
   /** Seq of the last event of the log. */
   head?: number;
+  /**
+   * Whether the member deleted the chat, and no message has arrived since. Hide it from the chat list until
+   * the next MessageSent.
+   */
+  deleted?: boolean;
+  /** When slow mode lets the member send again, in Unix milliseconds, or 0 if they can now. */
+  slow_mode_until?: number;
+  /**
+   * Whether the member's message request has not been accepted. A request that was declined or not delivered
+   * looks the same as one that is unanswered.
+   */
+  request_pending?: boolean;
+  /** How many more messages the member can send while `request_pending` is set. */
+  request_messages_left?: number;
 }
 
 /**
@@ -4930,6 +5203,8 @@ export interface DialogLeft {
 export interface MessagesHidden {
   conversation_id?: number;
   seqs?: number[];
+  /** If set, the user cleared the history: delete all messages up to and including this seq. */
+  through?: number;
 }
 
 /**
@@ -5012,6 +5287,62 @@ export interface MarkActivitySeenRequest {
 }
 
 export type MarkActivitySeenResponse = Record<string, never>;
+
+export type ListPersonNoticesRequest = Record<string, never>;
+
+export interface ListPersonNoticesResponse {
+  /** Newest first. */
+  notices?: PersonNotice[];
+}
+
+export interface MarkPersonNoticesSeenRequest {
+  request_id?: string;
+  /** The highest `seq` that the user has seen. Zero marks all notices. */
+  through?: number;
+}
+
+export type MarkPersonNoticesSeenResponse = Record<string, never>;
+
+/**
+ * PersonNoticesChanged is sent to a user's devices when a notice about a person is added, read or deleted.
+ * Refetch the list with Notices.ListPeople.
+ */
+export interface PersonNoticesChanged {
+  /** The kind of the new notice, if one was added. */
+  added?: PersonNoticeKind;
+}
+
+export type PersonNoticeKind =
+  | 'KIND_UNSPECIFIED'
+  /** The person sent the user a friend request. */
+  | 'FRIEND_REQUEST'
+  /** The person accepted the user's friend request. */
+  | 'FRIEND_ACCEPTED'
+  /** The user's rules accepted the person's request automatically. */
+  | 'NEW_FRIEND'
+  /** The person asked to follow the user. */
+  | 'FOLLOW_REQUEST'
+  /** The person followed the user without needing approval. */
+  | 'NEW_FOLLOWER'
+  /** The person is in the user's address book, and has signed up. */
+  | 'CONTACT_JOINED';
+
+/**
+ * A PersonNotice reports an action by a friend, follower or contact. It is deleted when the request or
+ * relationship ends, or when the user blocks that person.
+ */
+export interface PersonNotice {
+  /** What happened. */
+  kind?: PersonNoticeKind;
+  /** The person. */
+  user_id?: string;
+  /** Unix milliseconds. */
+  at?: number;
+  /** True until Notices.MarkPeopleSeen. */
+  unread?: boolean;
+  /** The seq of the PersonNoticesChanged event that announced the notice. */
+  seq?: number;
+}
 
 /**
  * ActivityChanged is sent to a user's devices when a notice is created, updated or withdrawn, or when
@@ -5445,7 +5776,8 @@ export type DiscoveryItemKind =
   | 'MEETUP'
   | 'PAGE'
   /** Posts appear only in recommendations. */
-  | 'POST';
+  | 'POST'
+  | 'GROUP';
 
 /** A DiscoveryItem is a search result or a recommended item. */
 export interface DiscoveryItem {
@@ -5454,6 +5786,8 @@ export interface DiscoveryItem {
   conversation_id?: number;
   /** For a meetup, its title. */
   name?: string;
+  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   /** The first 200 characters of a tribe's or channel's description. */
   description?: string;
   /** Set for tribes and pages. */
@@ -5462,9 +5796,11 @@ export interface DiscoveryItem {
   cover?: Image;
   /** The H3 cell of a tribe's home, a page's district, or a meetup's area (by default, its tribe's home). */
   area?: string;
-  /** The member count of a tribe or channel. */
+  /** The member count of a tribe, group or channel. */
   members?: number;
   join_rule?: JoinRule;
+  /** Set for a public group or channel, which the caller can read without joining. */
+  username?: string;
   /** Whether the caller is a member. */
   joined?: boolean;
   /** The seq of the post. For a meetup, the post that announces it. */
@@ -5478,8 +5814,8 @@ export interface DiscoveryItem {
 
 export interface DiscoverRequest {
   /**
-   * The search terms. Each term must be a prefix of a word in the name, tags or description. A single
-   * letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
+   * The search terms. Each term must be a prefix of a word in the name, username, tags or description.
+   * A single letter matches only a one-letter word. Only about the first 100 words of a description are indexed.
    */
   words?: string;
   /** An exact tag of a page or tribe. Meetups inherit their tribe's tags. */
@@ -5491,6 +5827,8 @@ export interface DiscoverRequest {
   district?: string;
   /** Omit it to search all kinds. */
   kind?: DiscoveryItemKind;
+  /** Limits the search to groups and channels. */
+  chats_only?: boolean;
   /** The cursor from the previous page. Omit it for the first page. */
   cursor?: string;
   /** The page size. The default and maximum are 20. */
@@ -5525,13 +5863,15 @@ export type RecommendationReason =
   /** The item is near the district in the request. */
   | 'NEAR_YOU'
   /** The item is near the home of the caller's tribe named in `like`. */
-  | 'NEAR_TRIBE';
+  | 'NEAR_TRIBE'
+  /** The item has `tag`, as does the tribe named in `like`, which is in the caller's browsing history. */
+  | 'VIEWED';
 
 export interface Recommendation {
   what?: DiscoveryItem;
   reason?: RecommendationReason;
   tag?: string;
-  /** The name of the caller's tribe that led to this recommendation. */
+  /** The name of the tribe that led to this recommendation. */
   like?: string;
 }
 
@@ -5700,9 +6040,9 @@ export type DeleteFileResponse = Record<string, never>;
 /**
  * A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
  * - `conversation_id` and `seq` for a message attachment
- * - `user_id` for a user's avatar
- * - only `conversation_id` for a tribe's cover or a file in one of its reports
- * - nothing else for the caller's own file
+ * - `user_id` for a user's avatar, or an image in their friend verification questions
+ * - only `conversation_id` for a group's or channel's photo, a tribe's cover, or a file in a tribe's report
+ * - nothing else for the caller's own file or a sticker in a pack
  */
 export interface FilePlace {
   ref?: string;
@@ -5887,6 +6227,12 @@ export interface FriendRulesRequest {
 export interface FriendRulesResponse {
   rule?: FriendRulesRule;
   questions?: string[];
+  /**
+   * The file ref of each question's image, in order, with "" for a question without one. Empty if there are
+   * no images. To download one, set `user_id` in FilePlace. A minor's images are visible only to users who
+   * may see their profile photo.
+   */
+  images?: string[];
 }
 
 export interface SetFriendRulesRequest {
@@ -5908,6 +6254,8 @@ export interface FriendQuestion {
    * and spaces, and the answer is never returned.
    */
   answer?: string;
+  /** An optional image to show with the question: the ref of a file that the caller uploaded. */
+  image?: string;
 }
 
 export type SetFriendRulesResponse = Record<string, never>;
@@ -6288,9 +6636,9 @@ export interface AdminLogResponse {
 export type CustomRolesChanged = Record<string, never>;
 
 /**
- * OwnRightsChanged is sent to a member when their custom roles, title or restriction change. Call
- * Groups.Get for the new values. If a device misses this signal, its next sync reports the dialog as
- * changed.
+ * OwnRightsChanged is sent to a member when their custom roles, title or restriction change, or when their
+ * message request is accepted. Call Groups.Get or Dialogs.Sync for the new values. If a device misses this
+ * signal, its next sync reports the dialog as changed.
  */
 export type OwnRightsChanged = Record<string, never>;
 
@@ -6309,6 +6657,8 @@ export interface JoinRequestEnded {
 export interface CreateGroupRequest {
   request_id: string;
   name?: string;
+  /** Optional. The ref of an image that the caller has uploaded. */
+  photo?: string;
   announcement?: string;
   /** Users to add or invite. See Invite. */
   user_ids?: string[];
@@ -6336,11 +6686,13 @@ export interface GetGroupRequest {
 
 /**
  * GetGroupResponse describes a conversation. The preview for non-members contains only the type, name,
- * announcement, member count and the fields about joining.
+ * photo, announcement, member count and the fields about joining.
  */
 export interface GetGroupResponse {
   conversation_id?: number;
   name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   announcement?: string;
   members?: number;
   permissions?: Permissions;
@@ -6359,6 +6711,10 @@ export interface GetGroupResponse {
    * subscribe to it while it is on screen.
    */
   large?: boolean;
+  /** Set for a public chat, which non-members can read. */
+  username?: string;
+  /** For non-members of a public chat: whether clients should disable copying. */
+  protected?: boolean;
   /** The caller's current rights. */
   rights?: RightKind[];
   roles?: CustomRole[];
@@ -6377,7 +6733,33 @@ export interface GetGroupResponse {
   originals_kept_ms?: number;
   /** The tribe that the group belongs to, or zero. */
   tribe_id?: number;
+  /** The minimum time between a member's messages, or zero if slow mode is off. */
+  slow_mode_seconds?: number;
 }
+
+export interface GroupActivityRequest {
+  conversation_id: number;
+  /** Returns only changes after this seq. */
+  after?: number;
+  /** Returns only changes before this seq. Zero starts at the newest. */
+  before?: number;
+}
+
+export interface GroupActivityResponse {
+  /** Up to 100 changes, newest first. */
+  items?: GroupActivity[];
+  /** Whether the range has older changes. To fetch them, set `before` to the last item's seq. */
+  more?: boolean;
+}
+
+export interface SetGroupUsernameRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The username without "@". Omit it to make the chat private. */
+  username?: string;
+}
+
+export type SetGroupUsernameResponse = Record<string, never>;
 
 /**
  * GroupMembersRequest selects a page of members, in a stable but arbitrary order. In a channel,
@@ -6594,12 +6976,19 @@ export interface ChangeGroupRequest {
   conversation_id: number;
   request_id?: string;
   name?: string;
+  /** The ref of an image that the caller has uploaded, or empty to remove the photo. Not for tribes. */
+  photo?: string;
   announcement?: string;
   permissions?: Permissions;
   history_hidden?: boolean;
   join_rule?: JoinRule;
   /** Clears `permissions.withheld`. */
   withhold_nothing?: boolean;
+  /**
+   * Groups only. The minimum time between a member's messages, up to 3,600. Zero turns off slow mode. Admins
+   * and other moderators are exempt. A message that is sent too early fails with `slow_mode_wait`.
+   */
+  slow_mode_seconds?: number;
 }
 
 export type ChangeGroupResponse = Record<string, never>;
@@ -6657,11 +7046,21 @@ export interface RoleChanged {
  */
 export interface GroupChanged {
   name?: string;
+  /** Set while the chat is public. */
+  username?: string;
   announcement?: string;
   permissions?: Permissions;
   history_hidden?: boolean;
   join_rule?: JoinRule;
+  /** Zero means that slow mode is off. */
+  slow_mode_seconds?: number;
 }
+
+/**
+ * GroupPhotoChanged is sent to members when the photo is set or removed. Groups.Get and Dialogs.Sync return
+ * the new photo.
+ */
+export type GroupPhotoChanged = Record<string, never>;
 
 /** GroupDissolved is sent to members when a conversation is dissolved. It is the conversation's last event. */
 export type GroupDissolved = Record<string, never>;
@@ -7013,6 +7412,8 @@ export interface FindNearbyResponse {
   people?: NearbyPerson[];
   /** The cursor for the next page. Empty on the last page. */
   cursor?: string;
+  /** The token for calling Recheck with this page. Empty if the page is empty. */
+  recheck_token?: string;
 }
 
 export interface NearbyPerson {
@@ -7023,11 +7424,62 @@ export interface NearbyPerson {
   shared?: string[];
 }
 
+export interface RecheckNearbyRequest {
+  /** All users on one page of Find, in the same order. */
+  user_ids?: string[];
+  /** The token of that page. */
+  recheck_token?: string;
+}
+
+export interface RecheckNearbyResponse {
+  /** The users to remove from the list. No reason is given. */
+  gone_user_ids?: string[];
+}
+
+/**
+ * SetNearbyFiltersRequest has no request_id, because the stored hash used to detect retries could reveal
+ * deleted filters.
+ */
+export interface SetNearbyFiltersRequest {
+  /** Omit it to clear all filters. */
+  filters?: NearbyFilters;
+}
+
+export type SetNearbyFiltersResponse = Record<string, never>;
+
+export type GetNearbyFiltersRequest = Record<string, never>;
+
+export interface GetNearbyFiltersResponse {
+  /** Absent if no filter is set. */
+  filters?: NearbyFilters;
+}
+
 /**
  * NearbyChanged is sent to the user's devices when the user's nearby visibility changes. It omits the
  * area, to keep locations out of the event log.
  */
 export type NearbyChanged = Record<string, never>;
+
+/**
+ * NearbyFiltersChanged is sent to the user's devices when their filters change. Call Nearby.GetFilters to get
+ * the new values.
+ */
+export type NearbyFiltersChanged = Record<string, never>;
+
+/**
+ * NearbyFilters limits a user's nearby list to the users who match every filter that is set. A profile field
+ * that is hidden from the user counts as empty, so a filter cannot reveal it.
+ */
+export interface NearbyFilters {
+  /** The largest `within_km` to list: 2, 5, 10 or 25. Zero means no limit. */
+  max_km?: number;
+  /** Any of "woman", "man" and "non-binary". Empty means everyone. */
+  genders?: string[];
+  /** Lists only users with an avatar. */
+  with_photo?: boolean;
+  /** Lists only users who share an interest. Ignored if the user has no tags or has paused matching. */
+  with_shared_interests?: boolean;
+}
 
 export interface OpenPageRequest {
   request_id?: string;
@@ -7282,6 +7734,8 @@ export interface Place {
   conversation_id?: number;
   type?: ConversationType;
   name?: string;
+  /** The ref of a group's or channel's photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   members?: number;
   latitude?: number;
   longitude?: number;
@@ -7532,6 +7986,50 @@ export type SetStatusResponse = Record<string, never>;
 /** StatusChanged is sent to a user's devices when their status changes. Call People.Get for the new value. */
 export type StatusChanged = Record<string, never>;
 
+export interface FetchPreviewRequest {
+  /** An HTTP or HTTPS URL of up to 2,048 bytes, without a user name or password. */
+  url?: string;
+}
+
+export interface FetchPreviewResponse {
+  /**
+   * Absent if the page is unreachable, is on a private network, or has neither a title nor an image. Its
+   * `url` is the requested URL, even after a redirect.
+   */
+  preview?: Link;
+}
+
+export interface SetPreviewRequest {
+  conversation_id: number;
+  request_id?: string;
+  /** The seq of the message. */
+  seq?: number;
+  /** The result of Fetch. Omit it to remove the preview. */
+  preview?: Link;
+}
+
+export interface SetPreviewResponse {
+  /** The seq of the MessageEdited event, or 0 if nothing changed. */
+  seq?: number;
+}
+
+export type PreviewSettingsRequest = Record<string, never>;
+
+export interface PreviewSettingsResponse {
+  /** Whether the operator allows previews (`link_previews`). */
+  available?: boolean;
+  /** Whether previews are available, and the caller has not turned them off. */
+  enabled?: boolean;
+}
+
+export interface SetPreviewsEnabledRequest {
+  request_id?: string;
+  /** False turns previews off. They are on for a new user. */
+  enabled?: boolean;
+}
+
+export type SetPreviewsEnabledResponse = Record<string, never>;
+
 export type GetPrivacyRequest = Record<string, never>;
 
 export interface GetPrivacyResponse {
@@ -7739,6 +8237,10 @@ export interface SecurityEntry {
   server_key?: string;
   /** The network's location, such as "Leeds, GB", if known. */
   city?: string;
+  /** As reported by the app, such as "wifi", "cellular" or "ethernet". */
+  network_type?: string;
+  /** The mobile carrier, as reported by the app. */
+  carrier?: string;
 }
 
 /** ChangeProfileRequest changes only the fields that are set. */
@@ -7785,8 +8287,11 @@ export interface FindNameRequest {
   username: string;
 }
 
+/** FindNameResponse has exactly one field set. */
 export interface FindNameResponse {
   user_id?: string;
+  /** The ID of a public group or channel. Groups.Get returns its details. */
+  conversation_id?: number;
 }
 
 /**
@@ -7919,6 +8424,8 @@ export interface PushSettings {
   time_zone?: string;
   /** The language of phrases such as "New message": "en" (default), "ru" or "zh". */
   language?: string;
+  /** The kinds of notices about people that are not pushed. */
+  muted_people?: PersonNoticeKind[];
 }
 
 /**
@@ -8436,6 +8943,8 @@ export interface FoundConversation {
   conversation_id?: number;
   type?: ConversationType;
   name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   members?: number;
 }
 
@@ -8495,6 +9004,13 @@ export interface Installation {
   model?: string;
   os?: string;
   app?: string;
+  /**
+   * The device's connection, such as "wifi", "cellular" or "ethernet", for the user's sign-in history. It is
+   * stored only if the tenant has `record_network_type`.
+   */
+  network_type?: string;
+  /** The mobile carrier's name. It is stored only if the tenant has `record_carrier`. */
+  carrier?: string;
 }
 
 /** A Proof is the answer to a challenge, or a password. */
@@ -8942,6 +9458,121 @@ export interface SignedIn {
   app?: string;
 }
 
+/** A StickerPack is a named, ordered set of stickers. */
+export interface StickerPack {
+  /** An unguessable ID, or "builtin" for the pack that every user has. */
+  pack_id?: string;
+  /** The name that its creator chose. */
+  title?: string;
+  /** In display order. Stickers.List returns only the first one. */
+  stickers?: Sticker[];
+  /** The number of stickers in the whole pack. */
+  sticker_count?: number;
+  /** Whether the caller created the pack. */
+  mine?: boolean;
+}
+
+/** A StickerSource defines one sticker of a pack. */
+export interface StickerSource {
+  /**
+   * An image that the caller has uploaded, of at most 512 × 512 pixels and 1 MiB. An upload can be in only
+   * one pack.
+   */
+  ref?: string;
+  /** Optional. It represents the sticker where the image is not shown. */
+  emoji?: string;
+}
+
+export type ListStickersRequest = Record<string, never>;
+
+export interface ListStickersResponse {
+  /** The most recently installed pack is first, and the built-in pack is last. */
+  packs?: StickerPack[];
+  /** Up to 20 stickers, most recently sent first. */
+  recent?: Sticker[];
+}
+
+export interface GetStickerPackRequest {
+  /** From Stickers.List, a shared link, or the `pack` field of a received sticker. */
+  pack_id?: string;
+}
+
+export interface GetStickerPackResponse {
+  /** The pack with all of its stickers. */
+  pack?: StickerPack;
+  /** Whether the pack is in the caller's list. */
+  installed?: boolean;
+}
+
+export interface CreateStickerPackRequest {
+  request_id?: string;
+  /** 1 to 64 characters. */
+  title?: string;
+  /** Up to 120 stickers, in display order. */
+  stickers?: StickerSource[];
+}
+
+export interface CreateStickerPackResponse {
+  /** Share this ID to let other users install the pack. */
+  pack_id?: string;
+}
+
+export interface UpdateStickerPackRequest {
+  request_id?: string;
+  /** A pack that the caller created. */
+  pack_id?: string;
+  /** 1 to 64 characters. */
+  title?: string;
+  /** Up to 120 stickers, in display order. Omitted stickers are removed. */
+  stickers?: StickerSource[];
+}
+
+export type UpdateStickerPackResponse = Record<string, never>;
+
+export interface DeleteStickerPackRequest {
+  request_id?: string;
+  /** A pack that the caller created. */
+  pack_id?: string;
+}
+
+export type DeleteStickerPackResponse = Record<string, never>;
+
+export interface InstallStickerPackRequest {
+  request_id?: string;
+  /** From a shared link, or the `pack` field of a received sticker. */
+  pack_id?: string;
+}
+
+export type InstallStickerPackResponse = Record<string, never>;
+
+export interface UninstallStickerPackRequest {
+  request_id?: string;
+  /** The call succeeds even if this pack is not installed. */
+  pack_id?: string;
+}
+
+export type UninstallStickerPackResponse = Record<string, never>;
+
+export interface ClearRecentStickersRequest {
+  request_id?: string;
+}
+
+export type ClearRecentStickersResponse = Record<string, never>;
+
+export interface TakeDownStickerPackRequest {
+  request_id?: string;
+  /** From a shared link, or the `pack` field of a reported sticker. */
+  pack_id?: string;
+}
+
+export type TakeDownStickerPackResponse = Record<string, never>;
+
+/**
+ * StickersChanged is sent to a user's devices when their own packs, their list of installed packs or their
+ * recent stickers change. Call Stickers.List for the new state. Changes to other users' packs cause no event.
+ */
+export type StickersChanged = Record<string, never>;
+
 export interface GetTermsRequest {
   /** A language tag, such as "ru" or "zh-CN". Falls back to another language if unavailable. */
   language?: string;
@@ -9026,6 +9657,8 @@ export interface ScheduleRequest {
   reply?: Reply;
   /** When to send the message, in Unix milliseconds. */
   at?: number;
+  /** Notify the recipients without a sound. */
+  silent?: boolean;
 }
 
 export interface ScheduleResponse {
@@ -9082,6 +9715,8 @@ export interface ScheduledItem {
   stopped?: boolean;
   /** Whether sending failed. The message is deleted 7 days later unless it is rescheduled. */
   refused?: boolean;
+  /** Whether the recipients are notified without a sound. */
+  silent?: boolean;
 }
 
 /** AutoDeleteChanged is sent to a conversation's members when its auto-delete timer changes. */
@@ -9364,6 +9999,8 @@ export interface TribeGroupsResponse {
 export interface TribeGroupCard {
   conversation_id?: number;
   name?: string;
+  /** The ref of the photo, if any. To download it, pass `conversation_id` and no `seq`. */
+  photo?: string;
   members?: number;
   join_rule?: JoinRule;
   /** The caller's rank in the group. Unset for non-members. */

@@ -18,7 +18,7 @@ import type { Message } from '../store/log.ts';
 import { lastError } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { parseBlocks, citationsIn } from './markdown.ts';
+import { parseAnswer, citationsIn } from './markdown.ts';
 import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
 import { mentionedAssistant } from './entry.tsx';
 import type { PartialAnswer } from './chunks.ts';
@@ -256,7 +256,7 @@ const none = [] as const;
  * user.
  */
 function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
-  const blocks = useMemo(() => parseBlocks(text), [text]);
+  const blocks = useMemo(() => parseAnswer(text), [text]);
   const cited = useMemo(() => citationsIn(blocks), [blocks]);
   return (
     <div class="answered">

@@ -1,134 +1,61 @@
-// Parses a subset of Markdown: paragraphs, headings, lists, tables, emphasis, code and citations. Anything
-// else is plain text. Model output is untrusted, so the parser runs in linear time and never creates
-// links.
+// Prepares a model's answer for display. The answer is untrusted, so links and images become plain text in
+// the form "label (URL)". The tree has two additional tags: "think" for reasoning, and "cite" for citations.
 
-export type Block =
-  | { type: 'paragraph' | 'heading' | 'code'; text: string }
-  | { type: 'list'; start?: number; items: string[] } // `start` is set for ordered lists.
-  | { type: 'table'; rows: string[][] }; // The first row is the header.
-
-export type Span =
-  | { type: 'text' | 'code' | 'bold' | 'italic'; text: string }
-  | { type: 'sources'; numbers: number[]; text: string };
-
-const fence = /^ {0,8}```/;
-const item = /^ {0,8}(?:[-*•]|(\d{1,4})[.)]) +/;
-const heading = /^ {0,8}#{1,6} +/;
-const row = /^ {0,8}\|/;
-const underHead = /^ {0,8}\|[ :]*-[-:| ]*$/;
-
-/** The maximum number of table columns. Extra cells are merged into the last column. */
-const mostColumns = 12;
-
-function cellsOf(line: string, columns = mostColumns): string[] {
-  const all = line
-    .trim()
-    .replace(/^\||(?<!\\)\|$/g, '')
-    .split(/(?<!\\)\|/)
-    .map((cell) => cell.trim().replaceAll('\\|', '|'));
-  return all.length > columns ? [...all.slice(0, columns - 1), all.slice(columns - 1).join(' | ')] : all;
-}
-
-/** Bidirectional control characters, which could disguise one URL as another. */
-const turning = /[\u202a-\u202e\u2066-\u2069]/g;
+import { parseDocument, plainText, type MarkdownNode } from '../messages/markdown-tree.ts';
 
 /**
- * withoutUnseen strips invisible characters from URLs, where they could be used to exfiltrate chat
- * content. They are kept elsewhere, because emoji and some scripts need them.
+ * sanitize strips bidirectional controls, which could disguise one URL as another. It also strips invisible
+ * characters from URLs, where they could exfiltrate chat content. Elsewhere, emoji and some scripts need them.
  */
-const withoutUnseen = (text: string) =>
-  text.replace(/(?:https?:\/\/|www\.)[^ \n]+/giu, (address) =>
-    address.replace(/\p{Default_Ignorable_Code_Point}/gu, ''),
-  );
+const sanitize = (text: string) =>
+  text
+    .replace(/[\u202a-\u202e\u2066-\u2069]/g, '')
+    .replace(/(?:https?:\/\/|www\.|\.[\p{L}\d-]+[/?#])[^ \n]+/giu, (url) =>
+      url.replace(/\p{Default_Ignorable_Code_Point}/gu, ''),
+    );
 
-/**
- * The maximum number of blocks, list items and cells. The remaining text becomes one paragraph, so that a
- * huge answer cannot freeze the page.
- */
-export const maxParts = 1000;
+/** The limits per answer. Further citations and reasoning blocks stay plain text. */
+export const maxCitations = 500;
+const maxReasoningBlocks = 4;
 
-export function parseBlocks(text: string): Block[] {
-  const blocks: Block[] = [];
-  const lines = withoutUnseen(text.replace(turning, '')).split(/\r?\n/);
-  let open: Block | undefined;
-  let parts = 0;
-  const begin = <B extends Block>(block: B) => {
-    blocks.push(block);
-    parts++;
-    return block;
+/** Matches a code block, which is skipped, or reasoning. Either may be unfinished while the answer streams. */
+const reasoning = /(?<=^|\n) *(?:```.*?(?:```|$)|<think>(.*?)(?:<\/think>|$))/gs;
+
+export function parseAnswer(answer: string): MarkdownNode[] {
+  // Some chat templates put the opening tag into the prompt.
+  const text = /<think>|```|<\/think>$/m.exec(answer)?.[0] === '</think>' ? `<think>${answer}` : answer;
+  let citations = 0;
+  const prepare = (node: MarkdownNode): MarkdownNode[] => {
+    if (typeof node === 'string')
+      return sanitize(node)
+        .split(/(\[\d{1,4}(?:, ?\d{1,4}){0,9}\])/)
+        .reduce<MarkdownNode[]>((parts, part, i) => {
+          if (i % 2 && citations++ < maxCitations) parts.push({ tag: 'cite', children: [part] });
+          else parts.push(typeof parts.at(-1) === 'string' ? parts.pop() + part : part);
+          return parts;
+        }, []);
+    if (node.tag === 'code' || node.tag === 'pre') return [{ ...node, children: [sanitize(plainText(node))] }];
+    if (node.tag !== 'a') return [{ ...node, children: node.children.flatMap(prepare) }];
+    const [label, url] = [plainText(node), node.value!];
+    return [sanitize(label && label !== url ? `${label} (${url})` : url)];
   };
-  for (const [i, line] of lines.entries()) {
-    if (parts >= maxParts) return [...blocks, { type: 'paragraph', text: lines.slice(i).join('\n') }];
-    const listed = item.exec(line);
-    if (fence.test(line)) open = open?.type === 'code' ? undefined : begin({ type: 'code', text: '' });
-    else if (open?.type === 'code') open.text += open.text ? `\n${line}` : line;
-    else if (!line.trim()) open = undefined;
-    else if (row.test(line) && (open?.type === 'table' || underHead.test(lines[i + 1] ?? ''))) {
-      if (underHead.test(line) && open?.type === 'table') continue;
-      const table = open?.type === 'table' ? open : begin<Block & { type: 'table' }>({ type: 'table', rows: [] });
-      table.rows.push(cellsOf(line, table.rows[0]?.length));
-      open = table;
-      parts += table.rows[0]!.length;
-    } else if (listed) {
-      const start = listed[1] ? Number(listed[1]) : undefined;
-      const list =
-        open?.type === 'list' && (open.start === undefined) === (start === undefined)
-          ? open
-          : begin<Block & { type: 'list' }>({ type: 'list', start, items: [] });
-      list.items.push(line.slice(listed[0].length));
-      open = list;
-      parts++;
-    } else if (heading.test(line)) open = void begin({ type: 'heading', text: line.replace(heading, '') });
-    else if (open?.type === 'paragraph') open.text += `\n${line}`;
-    else if (open?.type === 'list' && line.startsWith(' ')) open.items[open.items.length - 1] += `\n${line.trim()}`;
-    else open = begin({ type: 'paragraph', text: line.trimStart() });
-  }
-  return blocks;
-}
-
-/**
- * Matches inline markup. Every pattern has a length limit, so unclosed delimiters cannot cause quadratic
- * scanning.
- */
-const marked =
-  /`([^`\n]{1,500})`|\*\*([^*\n]{1,500})\*\*|(?<![\p{L}\p{N}*])\*([^*\s][^*\n]{0,200})\*(?![\p{L}\p{N}*])|\[(\d{1,4}(?:, ?\d{1,4}){0,9})\]|!?\[([^[\]\n]{0,200})\]\((https?:[^\s()]{1,500})\)/gu;
-
-/** The maximum number of formatted spans per block. */
-export const maxSpans = 200;
-
-/** parseSpans splits text into inline spans. Links and images become plain text in the form "label (URL)". */
-export function parseSpans(text: string): Span[] {
-  const spans: Span[] = [];
+  const nodes: MarkdownNode[] = [];
   let done = 0;
-  for (const { 0: all, 1: code, 2: bold, 3: italic, 4: numbers, 5: words, 6: address, index } of text.matchAll(
-    marked,
-  )) {
-    if (spans.length >= maxSpans) break;
-    if (index > done) spans.push({ type: 'text', text: text.slice(done, index) });
-    spans.push(
-      code
-        ? { type: 'code', text: code }
-        : bold
-          ? { type: 'bold', text: bold }
-          : italic
-            ? { type: 'italic', text: italic }
-            : numbers
-              ? { type: 'sources', numbers: numbers.split(',').map(Number), text: all }
-              : { type: 'text', text: words && words !== address ? `${words} (${address})` : address! },
-    );
-    done = index + all.length;
+  for (const m of [...text.matchAll(reasoning)].filter((m) => m[1] !== undefined).slice(0, maxReasoningBlocks)) {
+    nodes.push(...parseDocument(text.slice(done, m.index)));
+    if (m[1]!.trim()) nodes.push({ tag: 'think', children: [m[1]!.trim()] });
+    done = m.index + m[0].length;
   }
-  return done < text.length ? [...spans, { type: 'text', text: text.slice(done) }] : spans;
+  return [...nodes, ...parseDocument(text.slice(done))].flatMap(prepare);
 }
 
-/** citationsIn returns the distinct source numbers cited in `blocks`, in order of appearance. */
-export function citationsIn(blocks: readonly Block[]): number[] {
-  const within = (text: string): number[] =>
-    parseSpans(text).flatMap((s) =>
-      s.type === 'sources' ? s.numbers : s.type === 'bold' || s.type === 'italic' ? within(s.text) : [],
-    );
-  return [...new Set(blocks.flatMap((b) => (b.type === 'code' ? [] : textsOf(b))).flatMap(within))];
+/** citationsIn returns the distinct source numbers cited in `nodes`, in order of appearance. */
+export function citationsIn(nodes: readonly MarkdownNode[]): number[] {
+  const within = (node: MarkdownNode): number[] =>
+    typeof node === 'string'
+      ? []
+      : node.tag === 'cite'
+        ? plainText(node).match(/\d+/g)!.map(Number)
+        : node.children.flatMap(within);
+  return [...new Set(nodes.flatMap(within))];
 }
-
-export const textsOf = (b: Block): string[] =>
-  b.type === 'list' ? b.items : b.type === 'table' ? b.rows.flat() : [b.text];

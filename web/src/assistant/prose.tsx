@@ -1,13 +1,15 @@
 // Renders model output safely: it never interprets HTML or loads remote content, and always shows URLs in
 // full.
 
-import type { ComponentChildren } from 'preact';
+import { h, type ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { AnswerSource } from '../api/types.gen.ts';
+import { CodeBlock } from '../messages/formatted.tsx';
+import { plainText, type MarkdownElement, type MarkdownNode } from '../messages/markdown-tree.ts';
 import { spansOf } from '../messages/spans.ts';
 import { renderSpans } from '../messages/message-text.tsx';
 import { toChat, toComment, toTribe } from '../route.ts';
-import { parseSpans, textsOf, type Block } from './markdown.ts';
+import { citationsIn } from './markdown.ts';
 import { strings } from './strings.ts';
 
 /**
@@ -16,7 +18,7 @@ import { strings } from './strings.ts';
  */
 type Sources = readonly AnswerSource[] | undefined;
 
-export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: Sources }) => (
+export const Prose = ({ blocks, sources }: { blocks: readonly MarkdownNode[]; sources: Sources }) => (
   <>
     {blocks.map((b, i) => (
       <ProseBlock key={i} block={b} sources={sources} />
@@ -25,64 +27,71 @@ export const Prose = ({ blocks, sources }: { blocks: readonly Block[]; sources: 
 );
 
 /** ProseBlock is memoized, so only the last block of a streaming answer rerenders. */
-function ProseBlock({ block: b, sources }: { block: Block; sources: Sources }) {
-  return useMemo(() => {
-    if (b.type === 'code')
-      return (
-        <pre dir="ltr">
-          <code>{b.text}</code>
-        </pre>
-      );
-    if (b.type === 'table') return <Table rows={b.rows} sources={sources} />;
-    if (b.type !== 'list')
-      return <p>{b.type === 'heading' ? <b>{spans(b.text, sources)}</b> : spans(b.text, sources)}</p>;
-    const items = b.items.map((item) => <li>{spans(item, sources)}</li>);
-    return b.start === undefined ? (
-      <ul dir="auto">{items}</ul>
-    ) : (
-      <ol dir="auto" start={b.start}>
-        {items}
-      </ol>
-    );
-  }, [b.type, b.type === 'list' && b.start, textsOf(b).join('\0'), sources]);
+function ProseBlock({ block, sources }: { block: MarkdownNode; sources: Sources }) {
+  return useMemo(() => <>{render([block], sources)}</>, [JSON.stringify(block), sources]);
 }
 
-/** Table is focusable so that keyboard users can scroll it horizontally. */
-const Table = ({ rows: [head, ...rows], sources }: { rows: string[][]; sources: Sources }) => (
-  <table dir="auto" tabIndex={0}>
-    <thead>
-      <tr>{head!.map((cell) => (cell ? <th scope="col">{spans(cell, sources)}</th> : <td />))}</tr>
-    </thead>
-    <tbody>
-      {rows.map((cells) => (
-        <tr>
-          {cells.map((cell) => (
-            <td>{spans(cell, sources)}</td>
-          ))}
-        </tr>
-      ))}
-    </tbody>
-  </table>
-);
-
-function spans(text: string, sources: Sources): ComponentChildren {
-  return parseSpans(text).map((s, i, all) => {
-    switch (s.type) {
-      case 'code':
-        return <code>{s.text}</code>;
-      case 'bold':
-        return <b>{spans(s.text, sources)}</b>;
-      case 'italic':
-        return <em>{spans(s.text, sources)}</em>;
-      case 'sources':
-        return s.numbers.every((n) => !sources || sources[n - 1])
-          ? s.numbers.map((n) => mark(n, sources?.[n - 1]))
-          : s.text;
-      default:
-        /** A nonbreaking space keeps a citation on the same line as the preceding word. */
-        return linked(all[i + 1]?.type === 'sources' ? s.text.replace(/ $/, '\u00a0') : s.text);
-    }
+function render(nodes: MarkdownNode[], sources: Sources): ComponentChildren {
+  return nodes.map((node, i) => {
+    if (typeof node !== 'string') return element(node, sources);
+    const next = nodes[i + 1];
+    // A nonbreaking space keeps a citation on the same line as the preceding word.
+    return linked(typeof next === 'object' && next.tag === 'cite' ? node.replace(/ $/, '\u00a0') : node);
   });
+}
+
+function element(node: MarkdownElement, sources: Sources): ComponentChildren {
+  const { tag, value } = node;
+  if (tag === 'pre') return <CodeBlock code={plainText(node)} language={value} />;
+  if (tag === 'code') return <code>{plainText(node)}</code>;
+  if (tag === 'cite') {
+    const numbers = citationsIn([node]);
+    return numbers.every((n) => !sources || sources[n - 1])
+      ? numbers.map((n) => mark(n, sources?.[n - 1]))
+      : plainText(node);
+  }
+  const children = render(node.children, sources);
+  switch (tag) {
+    case 'think':
+      return (
+        <details class="soft">
+          <summary>{strings.reasoning}</summary>
+          <p>{children}</p>
+        </details>
+      );
+    case 'strong':
+      return <b>{children}</b>;
+    case 'blockquote':
+      return (
+        <blockquote class="block-quote" dir="auto">
+          {children}
+        </blockquote>
+      );
+    case 'ul':
+      return <ul dir="auto">{children}</ul>;
+    case 'ol':
+      return (
+        <ol dir="auto" start={Number(value || 1)}>
+          {children}
+        </ol>
+      );
+    case 'table': // Focusable, so that keyboard users can scroll it horizontally.
+      return (
+        <table dir="auto" tabIndex={0}>
+          {children}
+        </table>
+      );
+    case 'th':
+      return plainText(node) ? <th scope="col">{children}</th> : <td />;
+    default:
+      return /^h\d/.test(tag) ? (
+        <p>
+          <b>{children}</b>
+        </p>
+      ) : (
+        h(tag, null, children)
+      );
+  }
 }
 
 const linked = (text: string) => renderSpans(text, 0, text.length, spansOf({ text }));

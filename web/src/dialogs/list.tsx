@@ -7,6 +7,7 @@ import { hasPosts, isMuted, isSaved, isUnread, type Dialog, type Folder } from '
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
 import { pending } from '../store/outbox.ts';
+import { hasSynced } from '../store/sync.ts';
 import { chatsIn, folderList, loadFolderSheets } from '../folders/state.ts';
 import { invitations } from '../groups/invitations.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
@@ -91,7 +92,7 @@ export function Chats() {
         <button class="icon" aria-label={t.folders} onClick={async () => (await loadFolderSheets()).showFolders()}>
           <Icon name="folder" />
         </button>
-        <button class="icon" aria-label={t.newChat} onClick={() => void begin()}>
+        <button class="icon" aria-label={t.newChat} onClick={() => void openNewChat()}>
           <Icon name="write" />
         </button>
       </header>
@@ -236,27 +237,23 @@ function SearchField({ first }: { first?: Dialog }) {
   );
 }
 
-/** begin opens the "New chat" sheet. */
-const begin = async () => openSheet((await import('../groups/new.tsx')).NewChat);
+/** openNewChat opens the "New chat" sheet, at the form for a new group if `group` is set. */
+export async function openNewChat(group = false) {
+  const { NewChat } = await import('../groups/new.tsx');
+  openSheet(() => <NewChat group={group} />);
+}
 
 function EmptyList({ some }: { some: boolean }) {
+  if (!some) return hasSynced() ? <Lazy load={() => import('../start/get-started.tsx')} what="GetStarted" /> : null;
   return (
     <div class="nothing grow">
       <Icon name="chats" />
-      <h2>{some ? t.nothingFound : t.noChats}</h2>
-      {!some && (
-        <>
-          <p class="small soft">{t.noChatsYet}</p>
-          <button class="button main" onClick={() => void begin()}>
-            {t.newChatTitle}
-          </button>
-        </>
-      )}
+      <h2>{t.nothingFound}</h2>
     </div>
   );
 }
 
-function Row({ dialog: d }: { dialog: Dialog }) {
+export function Row({ dialog: d }: { dialog: Dialog }) {
   const here = useComputed(() => route.value.at === 'chat' && route.value.conversation === d.conversation_id).value; // Computed, so that switching chats rerenders only two rows.
   const { unread = 0, mentions = 0 } = d.state ?? {};
   const quiet = isMuted(d);

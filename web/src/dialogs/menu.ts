@@ -6,9 +6,9 @@ import { loadFolderSheets } from '../folders/state.ts';
 import { isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, chats, person } from '../store/state.ts';
-import { openMenu } from '../ui/menu.tsx';
-import { clearable } from '../messages/limits.ts';
-import { t } from '../i18n/index.ts';
+import { serverNow } from '../store/time.ts';
+import { menuPosition, openMenu, type MenuItem, type MenuPosition } from '../ui/menu.tsx';
+import { formatDuration, formatFutureTime, t } from '../i18n/index.ts';
 import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
 
 type Settings = NonNullable<Dialog['settings']>;
@@ -22,10 +22,51 @@ function set<K extends keyof Settings>(d: Dialog, key: K, value: Settings[K], to
 }
 
 /** forever is January 1, 3000, in Unix ms. It mutes a chat indefinitely. */
-export const forever = 32_503_680_000_000;
+const forever = 32_503_680_000_000;
 
 export const mute = (d: Dialog, until: number) =>
   set(d, 'muted_until', until, enqueue('Dialogs.SetMuted', { conversation_id: d.conversation_id!, until }));
+
+/** muteFor mutes a chat for a number of seconds, which may be Infinity. */
+export const muteFor = (d: Dialog, seconds: number) =>
+  mute(d, Math.min(forever, Math.round(serverNow() + seconds * 1000)));
+
+/** muteChoices returns the mute durations in seconds, with their labels. */
+export const muteChoices = () =>
+  [3600, 8 * 3600, 7 * 86_400, Infinity].map(
+    (s) => [s, s < Infinity ? t.muteFor(formatDuration(s)) : t.muteAlways] as const,
+  );
+
+/** mutedUntilLabel says when a timed mute ends. It returns undefined for other chats. */
+export function mutedUntilLabel(d: Dialog) {
+  const until = d.settings?.muted_until ?? 0;
+  return isMuted(d) && until < forever ? t.mutedUntil(formatFutureTime(until)) : undefined;
+}
+
+/** muteItem returns the menu item that unmutes a chat, or opens a menu of durations at `place`. */
+export const muteItem = (
+  d: Dialog,
+  place: MenuPosition,
+  back = document.activeElement as HTMLElement | null,
+): MenuItem =>
+  isMuted(d)
+    ? { icon: 'bell', name: t.unmute, hint: mutedUntilLabel(d), act: () => mute(d, 0) }
+    : {
+        icon: 'quiet',
+        name: t.mute,
+        act: () =>
+          openMenu(
+            place,
+            t.mute,
+            muteChoices().map(([seconds, name]) => ({
+              icon: seconds < Infinity ? 'clock' : 'quiet',
+              name,
+              act: () => muteFor(d, seconds),
+            })),
+            undefined,
+            back,
+          ),
+      };
 
 export function markUnread(d: Dialog, unread: boolean) {
   if (unread !== Boolean(d.settings?.unread_mark))
@@ -36,6 +77,7 @@ export function chatMenu(event: Event, d: Dialog) {
   const conversation_id = d.conversation_id!;
   const { pinned = 0, archived = false } = d.settings ?? {};
   const pins = chats.value.filter((c) => c.settings?.pinned).length;
+  const clear = (deleteChat: boolean) => async () => (await import('./clear.tsx')).confirmClear(d, deleteChat);
   openMenu(event, t.whatToDo, [
     {
       icon: 'pin',
@@ -45,9 +87,7 @@ export function chatMenu(event: Event, d: Dialog) {
         set(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
-    isMuted(d)
-      ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
-      : !isSaved(d) && { icon: 'quiet', name: t.mute, act: () => mute(d, forever) },
+    !isSaved(d) && muteItem(d, menuPosition(event)),
     isUnread(d)
       ? {
           icon: 'read',
@@ -80,12 +120,9 @@ export function chatMenu(event: Event, d: Dialog) {
       name: isRequested(d) ? t.originalOnly : t.translate,
       act: async () => (await loadTranslationView()).toggle(`${conversation_id}`),
     },
-    clearable(d) && {
-      icon: 'bin',
-      name: t.clear,
-      bad: true,
-      act: async () => (await import('../people/actions.tsx')).confirmClear(d),
-    },
+    !['PAGE', 'TRIBE', 'THREAD', 'ROOM'].includes(d.info?.type ?? '') &&
+      d.side !== 'ASKED' && { icon: 'minus', name: t.clear, act: clear(false) },
+    (Boolean(d.peer) || isSaved(d)) && { icon: 'bin', name: t.deleteChat, bad: true, act: clear(true) },
     Boolean(d.peer) &&
       !person(d.peer!).gone &&
       !isAssistant(d.peer) && {

@@ -1,5 +1,5 @@
-// The two discovery consents that adults can give: listing their page in search, and receiving
-// recommendations.
+// The discovery consents that adults can give: listing their page in search, receiving recommendations,
+// and basing them on their viewing history.
 
 import { consents } from '../legal/consents.tsx';
 
@@ -10,7 +10,7 @@ const version = 1;
  * consentSetting returns the state and setter for a consent switch. `on` is undefined until the consents
  * have loaded.
  */
-export function consentSetting(purpose: 'listed_page' | 'recommendations') {
+export function consentSetting(purpose: 'listed_page' | 'recommendations' | 'browsing_recommendations') {
   const known = consents.value.find((c) => c.purpose === purpose);
   const set = (on: boolean) =>
     void (

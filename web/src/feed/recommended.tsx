@@ -6,6 +6,7 @@ import { call, connected, type ApiError } from '../api/socket.ts';
 import type { Recommendation as Item } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
+import { Rows, Switch } from '../ui/rows.tsx';
 import { isMinor } from '../people/report-age.tsx';
 import { toTribe } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
@@ -41,6 +42,13 @@ export function Recommended() {
                   </div>
                   <AreaHint />
                 </div>
+                <Rows>
+                  <Switch
+                    name={strings.useHistory}
+                    hint={strings.useHistorySays}
+                    {...consentSetting('browsing_recommendations')}
+                  />
+                </Rows>
                 <List key={searchArea.value.district} />
               </>
             ) : (
@@ -72,7 +80,7 @@ function List() {
   // Refetch on ConsentGiven, because the first request can reach the server before the consent does.
   const [{ value: all }] = useQuery(
     async () => (await call('Discovery.Recommend', { district: searchArea.value.district })).recommended ?? [],
-    (event) => ['ConsentGiven', 'PersonBlocked', 'InterestsChanged'].includes(event.type),
+    (event) => ['ConsentGiven', 'ConsentWithdrawn', 'PersonBlocked', 'InterestsChanged'].includes(event.type),
   );
   const gone = useSignal<readonly string[]>([]);
   const dismiss = ({ what = {} }: Item) =>
@@ -117,13 +125,10 @@ function List() {
   );
 }
 
-const reasonOf = ({ reason, tag = '', like = '' }: Item) =>
-  reason === 'SHARED_TAG'
-    ? strings.sharedTag(tag, like)
-    : reason === 'INTEREST'
-      ? strings.interest(tag)
-      : reason === 'NEAR_TRIBE'
-        ? strings.nearTribe(like)
-        : searchArea.value.name
-          ? strings.nearTown(searchArea.value.name)
-          : strings.nearYou;
+function reasonOf({ reason, tag = '', like = '' }: Item) {
+  if (reason === 'SHARED_TAG') return strings.sharedTag(tag, like);
+  if (reason === 'VIEWED') return strings.viewed(tag, like);
+  if (reason === 'INTEREST') return strings.interest(tag);
+  if (reason === 'NEAR_TRIBE') return strings.nearTribe(like);
+  return searchArea.value.name ? strings.nearTown(searchArea.value.name) : strings.nearYou;
+}

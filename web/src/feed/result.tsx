@@ -2,7 +2,7 @@
 
 import type { DiscoveryItem } from '../api/types.gen.ts';
 import { MeetupRow } from '../meetups/row.tsx';
-import { Avatar } from '../ui/avatar.tsx';
+import { Avatar, GroupAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { toChat, toTribe } from '../route.ts';
@@ -31,11 +31,11 @@ export function DiscoveryResult({ what: f }: { what: DiscoveryItem }) {
         <Avatar id={p.user_id!} name={name} image={p.avatar} size={52} />,
         [p.username ? `@${p.username}` : strings.kind.PAGE, p.followers && t.followers(p.followers)],
       ]
-    : f.kind === 'CHANNEL'
+    : f.kind === 'CHANNEL' || f.kind === 'GROUP'
       ? [
           toChat(id),
-          <Avatar id={id} name={name} shape="group" size={52} />,
-          [strings.kind.CHANNEL, t.subscribers(members)],
+          <GroupAvatar group={f} size={52} />,
+          f.kind === 'GROUP' ? [t.group, t.members(members)] : [strings.kind.CHANNEL, t.subscribers(members)],
         ]
       : [
           toTribe(id),

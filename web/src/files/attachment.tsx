@@ -1,6 +1,7 @@
 // Renders a message's attachments inside the space reserved by frame.tsx.
 
 import { uploading } from '../store/outbox.ts';
+import { AudioFile, isAudioFile } from './audio.tsx';
 import { captionOf, itemsOf, layout } from './content.ts';
 import { Document, ViewOnceImage } from './document.tsx';
 import type { AttachmentProps } from './frame.tsx';
@@ -11,14 +12,9 @@ import { Voice } from './voice.tsx';
 export function Attachment(carrier: AttachmentProps) {
   const { content, conversation, message, sending } = carrier;
   const items = itemsOf(content);
-  if (!items.length)
-    return content.voice ? (
-      <Voice {...carrier} />
-    ) : content.image ? (
-      <ViewOnceImage {...carrier} />
-    ) : (
-      <Document {...carrier} />
-    );
+  if (content.voice) return <Voice {...carrier} />;
+  if (content.file) return isAudioFile(content) && message ? <AudioFile {...carrier} /> : <Document {...carrier} />;
+  if (!items.length) return <ViewOnceImage {...carrier} />;
   return (
     <>
       {layout(items, Boolean(captionOf(content))).rows.map((row, i, all) => (

@@ -1,5 +1,5 @@
-// Uploaded profile photos. Initials are shown until the photo loads. Photos of blocked users and of
-// strangers with a pending request are not loaded.
+// Uploaded profile and group photos. Initials are shown until the photo loads. Photos of blocked users and
+// of strangers with a pending request are not loaded.
 
 import { computed } from '@preact/signals';
 import { commonGroups } from '../groups/acquaintances.ts';
@@ -35,5 +35,10 @@ export function AvatarPhoto({ user, file }: { user: string; file: string }) {
     'small',
   );
   if (url) shown.add(file);
+  return url ? <img class="own" src={url} alt="" /> : null;
+}
+
+export function GroupPhoto({ conversation_id, file }: { conversation_id: number; file: string }) {
+  const { url } = useFile({ ref: file, conversation_id }, 'small');
   return url ? <img class="own" src={url} alt="" /> : null;
 }

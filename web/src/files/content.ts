@@ -10,6 +10,12 @@ export const itemsOf = (c: Content = {}): AlbumItem[] =>
 export const refOf = (c: Content = {}): string | undefined =>
   (c.album ?? c.post) ? refOf(itemsOf(c)[0]) : (c.image ?? c.video ?? c.voice ?? c.file)?.media?.ref;
 
+/** linkOf returns the link card of a link message, a post or a text. */
+export const linkOf = (c: Content = {}) => c.link ?? c.post?.link ?? c.text?.preview;
+
+/** isHosted reports whether this server serves a ref: an upload or a built-in sticker. */
+export const isHosted = (ref = '') => /^kith(-|_sticker_)/.test(ref);
+
 const captioned = ['image', 'video', 'album', 'file'] as const;
 
 export const captionOf = (c: Content = {}) =>

@@ -1,9 +1,9 @@
-// Profile photo cropper. Only the cropped area is uploaded.
+// Cropper for profile and group photos. Only the cropped area is uploaded.
 
 import { useSignal } from '@preact/signals';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { lastError } from '../store/outbox.ts';
-import { t } from '../i18n/index.ts';
+import { t } from '../i18n/all.ts';
 import { toJpeg } from './inspect.ts';
 import { useObjectUrl } from './common.tsx';
 import { enqueueWithFiles } from './send.ts';
@@ -12,19 +12,46 @@ import { strings } from './strings.ts';
 /** Width and height of the uploaded photo, in px. */
 const side = 640;
 
-export async function cropAvatar(file: File) {
+/** decodeImage returns undefined if the browser cannot open the file as an image. */
+export async function decodeImage(file: File): Promise<HTMLImageElement | undefined> {
   const image = Object.assign(new Image(), { src: URL.createObjectURL(file) });
   try {
     await image.decode();
-    openSheet(() => <Crop file={file} image={image} />);
+    return image;
   } catch {
-    closeSheet();
-    lastError.value = strings.noImage;
+    return undefined;
+  } finally {
+    URL.revokeObjectURL(image.src);
   }
-  URL.revokeObjectURL(image.src);
 }
 
-function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
+export async function cropAvatar(file: File) {
+  const image = await decodeImage(file);
+  if (!image) {
+    closeSheet();
+    lastError.value = strings.noImage;
+    return;
+  }
+  const save = (photo: Blob) => {
+    closeSheet();
+    enqueueWithFiles('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
+  };
+  openSheet(() => (
+    <Sheet title={strings.yourPhoto}>
+      <CropForm file={file} image={image} done={save} />
+    </Sheet>
+  ));
+}
+
+interface CropFormProps {
+  file: File;
+  image: HTMLImageElement;
+  shape?: 'group';
+  done: (photo: Blob) => void;
+  back?: () => void;
+}
+
+export function CropForm({ file, image, shape, done, back }: CropFormProps) {
   const src = useObjectUrl(file);
   const now = useSignal({ zoom: 1, x: 0, y: 0 }); // x and y are the photo's offset from center, as fractions of the crop size.
   const least = Math.min(image.naturalWidth, image.naturalHeight);
@@ -60,48 +87,50 @@ function Crop({ file, image }: { file: File; image: HTMLImageElement }) {
   };
   const save = async (e: Event) => {
     e.preventDefault();
-    closeSheet();
     const photo = await toJpeg(side, side, (pen) =>
       pen.drawImage(image, left * side, top * side, width * side, height * side),
     );
-    if (photo)
-      enqueueWithFiles('Profiles.Change', (add) => ({ avatar: add(photo, 'avatar.jpg').ref }), { batch: 'avatar' });
+    if (photo) done(photo);
     else lastError.value = strings.noImage;
   };
   const percent = (n: number) => `${n * 100}%`;
   return (
-    <Sheet title={strings.yourPhoto}>
-      <form class="form scroll" onSubmit={save}>
-        <div
-          class="crop"
-          tabIndex={0}
-          role="group"
-          aria-label={strings.movePhoto}
-          onPointerDown={drag}
-          onKeyDown={keys}
-        >
-          <img
-            src={src}
-            alt=""
-            draggable={false}
-            style={{ left: percent(left), top: percent(top), width: percent(width), height: percent(height) }}
-          />
-        </div>
-        <input
-          type="range"
-          min={1}
-          max={4}
-          step={0.05}
-          value={now.value.zoom}
-          aria-label={strings.zoom}
-          onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
+    <form class="form scroll" onSubmit={save}>
+      <div
+        class="crop"
+        data-shape={shape}
+        tabIndex={0}
+        role="group"
+        aria-label={strings.movePhoto}
+        onPointerDown={drag}
+        onKeyDown={keys}
+      >
+        <img
+          src={src}
+          alt=""
+          draggable={false}
+          style={{ left: percent(left), top: percent(top), width: percent(width), height: percent(height) }}
         />
-        <footer class="ends">
-          <button class="button main" autofocus>
-            {t.save}
+      </div>
+      <input
+        type="range"
+        min={1}
+        max={4}
+        step={0.05}
+        value={now.value.zoom}
+        aria-label={strings.zoom}
+        onInput={(e) => move(0, 0, e.currentTarget.valueAsNumber)}
+      />
+      <footer class="ends">
+        {back && (
+          <button type="button" class="button" onClick={back}>
+            {t.back}
           </button>
-        </footer>
-      </form>
-    </Sheet>
+        )}
+        <button class="button main" autofocus>
+          {t.save}
+        </button>
+      </footer>
+    </form>
   );
 }

@@ -6,6 +6,7 @@ import { httpCall, refreshToken, canRefreshToken } from '../api/http.ts';
 import { connected, ApiError } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import type { FilePlace } from '../api/types.gen.ts';
+import { hides } from '../store/log.ts';
 import { onEvent } from '../store/sync.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
@@ -37,7 +38,7 @@ export const onFileGone = (tell: (gone: (place: FilePlace) => boolean) => void) 
     if (event.type === 'MessageRevoked') among(event.conversation, (seq) => seq === event.body.seq);
     if (event.type === 'MessagesExpired')
       among(event.conversation, (seq) => seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0));
-    if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => event.body.seqs?.includes(seq));
+    if (event.type === 'MessagesHidden') among(event.body.conversation_id, (seq) => hides(event.body, seq));
     if (event.type === 'DialogLeft') among(event.body.conversation_id, () => true);
   });
 onFileGone(evict);

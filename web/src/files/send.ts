@@ -76,8 +76,9 @@ export function enqueueWithFiles<M extends Method>(
     return { ref, bytes: blob.size };
   });
   void save(`blobs:${id}`, blobs);
-  void enqueue(method, request, { ...more, id, parts });
+  const reply = enqueue(method, request, { ...more, id, parts });
   here.set(id, blobs);
+  return reply;
 }
 
 type Reply = Request<'Messages.Send'>['reply'];
@@ -98,7 +99,7 @@ function send(conversation_id: number, contents: ((add: AddFile) => Content)[], 
 }
 
 /** takeReply removes the reply target from the draft and returns it. */
-function takeReply(conversation: number): Reply {
+export function takeReply(conversation: number): Reply {
   const seq = draftIn(conversation).reply_seq;
   setDraft(conversation, { reply_seq: undefined });
   saveDraft(conversation);

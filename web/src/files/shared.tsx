@@ -10,6 +10,7 @@ import { toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { formatShortTime, language, t } from '../i18n/index.ts';
+import { AudioFile, isAudioFile } from './audio.tsx';
 import { refOf } from './content.ts';
 import { Document } from './document.tsx';
 import { onFileGone } from './fetch.ts';
@@ -110,7 +111,7 @@ export function SharedFiles({ dialog: d }: { dialog: Dialog }) {
 }
 
 function Row({ dialog: d, message }: { dialog: Dialog; message: Message }) {
-  const What = message.body.content!.voice ? Voice : Document;
+  const What = message.body.content!.voice ? Voice : isAudioFile(message.body.content!) ? AudioFile : Document;
   return (
     <li>
       <What content={message.body.content!} conversation={d.conversation_id!} message={message} stop />

@@ -9,6 +9,7 @@ import type { Size } from './cache.ts';
 import { isFinal, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime, FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
+import { isHosted } from './content.ts';
 import { strings } from './strings.ts';
 
 /** Size of the small thumbnail in px. High-density screens may upscale it by 1.5. */
@@ -38,8 +39,8 @@ interface Props extends Omit<AttachmentProps, 'content'> {
 export function Tile({ item, index, grow, stop, label, open, conversation, message, sending }: Props) {
   const image = item.image ?? item.video?.poster;
   const ref = image?.media?.ref;
-  const foreign = message && !(item.image ?? item.video)?.media?.ref?.startsWith('kith-'); // The file is hosted by another app.
-  const ours = message && !foreign && ref?.startsWith('kith-');
+  const foreign = message && !isHosted((item.image ?? item.video)?.media?.ref); // The file is hosted by another app.
+  const ours = message && !foreign && isHosted(ref);
   const box = useRef<HTMLButtonElement>(null);
   const size = useSignal<Size | undefined>(undefined);
   const far = useSignal(false); // Tiles far off screen release their cache entry.

@@ -145,8 +145,8 @@ const wordFor = (words: Record<string, string>, key: string) => (Object.hasOwn(w
 /** formatSetting formats a setting's value for display. */
 function formatSetting(setting: string, value: string): string {
   if (setting === 'withheld') return rightNames(value.split(' '));
-  if (setting === 'auto_delete_seconds') return Number(value) ? formatDuration(Number(value)) : strings.off;
-  if (['name', 'announcement', 'description', 'rules', 'question', 'tags'].includes(setting)) return value;
+  if (setting.endsWith('_seconds')) return Number(value) ? formatDuration(Number(value)) : strings.off;
+  if (['name', 'username', 'announcement', 'description', 'rules', 'question', 'tags'].includes(setting)) return value;
   return (
     wordFor(
       {

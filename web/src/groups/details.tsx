@@ -13,6 +13,7 @@ import { ProfileHeader as Somebody } from '../profiles/person.tsx';
 import { usePresence } from '../profiles/presence.ts';
 import { FollowerSettings } from '../people/followers.tsx';
 import { PersonActions } from '../people/actions.tsx';
+import { PublicLink } from '../public/settings.tsx';
 import { MuteSettings } from '../push/mute.tsx';
 import { toChat } from '../route.ts';
 import { moderates, isSaved, type Dialog } from '../store/dialog.ts';
@@ -23,6 +24,7 @@ import { formatDuration, t } from '../i18n/all.ts';
 import { CommonGroups } from './common-groups.tsx';
 import { editGroupSheet } from './edit.tsx';
 import { useGroup } from './group.ts';
+import { InviteButtons } from './invite-buttons.tsx';
 import { Leave } from './leave.tsx';
 import { Link } from './link.tsx';
 import { Modes } from './modes.tsx';
@@ -139,6 +141,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
                 {t.edit}
               </button>
             )}
+            <InviteButtons dialog={d} />
           </GroupHeader>
         </div>
       </aside>
@@ -148,7 +151,10 @@ function Group({ dialog: d }: { dialog: Dialog }) {
           <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {(joinable || group.value?.join_rule === 'BY_REQUEST') && <Link conversation={conversation} />}
+          {group.value && <PublicLink group={group.value} />}
+          {!group.value?.username && (joinable || group.value?.join_rule === 'BY_REQUEST') && (
+            <Link conversation={conversation} />
+          )}
           {group.value && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
             <Lazy
               load={() => import('../nearby/group-place.tsx')}

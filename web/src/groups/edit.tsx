@@ -1,14 +1,16 @@
-// The sheet for editing the name and description of a group or channel.
+// The sheet for editing the name, photo and description of a group or channel.
 
 import { useSignal } from '@preact/signals';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';
+import { usePhotoField } from './photo-field.tsx';
 
 export const editGroupSheet = (group: GetGroupResponse) => () => {
   const name = useSignal(group.name ?? '');
   const says = useSignal(group.announcement ?? '');
+  const photo = usePhotoField(group);
   const save = (e: Event) => {
     e.preventDefault();
     closeSheet();
@@ -17,10 +19,14 @@ export const editGroupSheet = (group: GetGroupResponse) => () => {
       name: name.value.trim(),
       announcement: says.value.trim(),
     });
+    photo.save(group.conversation_id!);
   };
+  const title = group.type === 'CHANNEL' ? t.editChannel : t.editGroup;
+  if (photo.cropper) return <Sheet title={title}>{photo.cropper}</Sheet>;
   return (
-    <Sheet title={group.type === 'CHANNEL' ? t.editChannel : t.editGroup}>
+    <Sheet title={title}>
       <form class="form scroll" onSubmit={save}>
+        {photo.field}
         <label class="field">
           <input
             autofocus

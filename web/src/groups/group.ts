@@ -9,6 +9,7 @@ import { onEvent } from '../store/sync.ts';
 
 const changes = [
   'GroupChanged',
+  'GroupPhotoChanged',
   'ChannelChanged',
   'RoleChanged',
   'AdminsChanged',

@@ -9,6 +9,7 @@ import { captionOf } from '../files/content.ts';
 import { Icon } from '../ui/icons.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
 import { openPerson } from '../profiles/open.tsx';
+import { PublicChat } from '../public/chat.tsx';
 import { navigate, route, toChat, toTribe } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { discard, enqueue, type OutboxItem } from '../store/outbox.ts';
@@ -31,8 +32,9 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
         group.value = r;
       },
       (no: ApiError) => {
+        if (no.passing) return;
         group.value = undefined;
-        refused.value = no.passing ? '' : no.code;
+        refused.value = no.code;
         back.value = Date.parse(no.params?.until ?? '') || 0;
       },
     );
@@ -90,6 +92,32 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
     void enqueue('Groups.Decline', { conversation_id });
   };
   const removed = was?.why === 'removed' || refused.value === 'denied';
+  const controls =
+    joinable &&
+    (group.value!.needs_approval ? (
+      <JoinRequestForm group={group.value!} link={link} done={ask} />
+    ) : (
+      <p class="both">
+        {invited && (
+          <button class="button" onClick={decline}>
+            {t.decline}
+          </button>
+        )}
+        <button class="button main" disabled={!connected.value} onClick={join}>
+          {group.value!.type === 'CHANNEL' ? t.subscribe : t.join}
+        </button>
+      </p>
+    ));
+  const unsent = pendingMessages(conversation_id)
+    .filter((s) => s.refused)
+    .map((s) => <UnsentMessage key={s.id} sending={s} />);
+  if (joinable && group.value!.username)
+    return (
+      <PublicChat group={group.value!} recheck={ask}>
+        {unsent}
+        {controls}
+      </PublicChat>
+    );
   return (
     <section class="talk empty">
       {joinable ? (
@@ -103,20 +131,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
                 </button>
               </p>
             )}
-            {group.value!.needs_approval ? (
-              <JoinRequestForm group={group.value!} link={link} done={ask} />
-            ) : (
-              <p class="both">
-                {invited && (
-                  <button class="button" onClick={decline}>
-                    {t.decline}
-                  </button>
-                )}
-                <button class="button main" disabled={!connected.value} onClick={join}>
-                  {group.value!.type === 'CHANNEL' ? t.subscribe : t.join}
-                </button>
-              </p>
-            )}
+            {controls}
             <a class="button plain" href="#/">
               {t.backToChats}
             </a>
@@ -142,11 +157,7 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
           </div>
         )
       )}
-      {pendingMessages(conversation_id)
-        .filter((s) => s.refused)
-        .map((s) => (
-          <UnsentMessage key={s.id} sending={s} />
-        ))}
+      {unsent}
     </section>
   );
 }
@@ -243,7 +254,7 @@ function UnsentMessage({
 }
 
 /** asDialog converts a group to a minimal Dialog for display. */
-export const asDialog = ({ conversation_id, name, type, members }: GetGroupResponse): Dialog => ({
+export const asDialog = ({ conversation_id, name, photo, type, members }: GetGroupResponse): Dialog => ({
   conversation_id,
-  info: { name, type, members },
+  info: { name, photo, type, members },
 });

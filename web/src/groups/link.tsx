@@ -1,7 +1,7 @@
 // Builds and parses join links: plain links to open chats, and invite links with a token.
 
 import { useSignal } from '@preact/signals';
-import { toChat } from '../route.ts';
+import { toChat, toUsername } from '../route.ts';
 import { t } from '../i18n/all.ts';
 
 const within = (conversation: number, token?: string) => `${toChat(conversation)}${token ? `/join/${token}` : ''}`;
@@ -15,12 +15,14 @@ export const linkTo = (conversation: number, token?: string) =>
  * text.
  */
 export function parseGroupLink(text: string): string | undefined {
+  const username = /#\/@([\w.-]+)$/.exec(text.trim())?.[1];
+  if (username) return toUsername(username);
   const [, digits, token] = /^(?:.*#\/[ct]\/)?(\d{6,16})(?:\/join\/([\w-]+)|\/\S*)?$/.exec(text.trim()) ?? [];
   return Number.isSafeInteger(Number(digits)) ? within(Number(digits), token) : undefined;
 }
 
-export function Link({ conversation }: { conversation: number }) {
-  const link = linkTo(conversation);
+export function Link({ conversation, token }: { conversation: number; token?: string }) {
+  const link = linkTo(conversation, token);
   return (
     <li>
       <span class="grow">

@@ -28,6 +28,9 @@ import { strings } from './strings.ts';
 
 const page = 50;
 
+/** Maximum number of users in one Groups.GetMembers request. */
+const maxLookup = 10;
+
 /** Maximum group size for showing members' presence. */
 const acquainted = 500;
 
@@ -76,8 +79,8 @@ export function Members({ dialog: d, group }: Props) {
 async function named(conversation_id: number, words: string, from: string) {
   const { people = [], cursor } = await call('Search.Members', { conversation_id, words, cursor: from });
   const user_ids = people.map((p) => p.user_id!);
-  const parts = Array.from({ length: Math.ceil(user_ids.length / page) }, (_, i) =>
-    user_ids.slice(i * page, (i + 1) * page),
+  const parts = Array.from({ length: Math.ceil(user_ids.length / maxLookup) }, (_, i) =>
+    user_ids.slice(i * maxLookup, (i + 1) * maxLookup),
   );
   const replies = await Promise.all(
     parts.map((some) => call('Groups.GetMembers', { conversation_id, user_ids: some })),
@@ -169,7 +172,7 @@ function MemberList({ dialog: d, group, words }: Props & { words: string }) {
             </button>
           </li>
         )}
-        {!items.value && (words && !connected.value ? <li class="soft">{t.offline}</li> : <Skeleton />)}
+        {!people.length && !whole && (words && !connected.value ? <li class="soft">{t.offline}</li> : <Skeleton />)}
         {words && whole && !people.length && (
           <li class="soft">
             <span role="status">{t.nothingFound}</span>

@@ -6,6 +6,8 @@ import { openDirect, openSoon } from '../dialogs/direct.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { PublicChatRow, usePublicSuggestions } from '../public/search.tsx';
+import { strings as ofPublic } from '../public/strings.ts';
 import { navigate, toChat } from '../route.ts';
 import { enqueue } from '../store/outbox.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -14,10 +16,12 @@ import { commonGroups, invite } from './acquaintances.ts';
 import { showInviteResult } from './invite.tsx';
 import { parseGroupLink } from './link.tsx';
 import { PeoplePicker } from './people-picker.tsx';
+import { usePhotoField } from './photo-field.tsx';
 
-export function NewChat() {
+/** NewChat starts with the people picker, or with the form for a new group if `group` is set. */
+export function NewChat({ group = false }) {
   const chosen = useSignal<readonly string[]>([]);
-  const named = useSignal(false);
+  const named = useSignal(group);
   const back = () => {
     named.value = false;
   };
@@ -36,6 +40,8 @@ export function NewChat() {
 function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () => void }) {
   const sought = useSignal('');
   const link = parseGroupLink(sought.value);
+  const { chats } = usePublicSuggestions(link || chosen.value.length ? '' : sought.value);
+  const publicRows = chats.map((chat) => <PublicChatRow key={chat.conversation_id} chat={chat} />);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
   const leave = (act: () => void) => () => {
     closeSheet();
@@ -45,7 +51,13 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
   const write = leave(() => void openDirect(only!, commonGroups(only!)[0]?.conversation_id));
   return (
     <Sheet title={t.newChatTitle}>
-      <PeoplePicker chosen={chosen} sought={sought} hint={t.nameOrLink} done={link ? follow : only ? write : next}>
+      <PeoplePicker
+        chosen={chosen}
+        sought={sought}
+        hint={t.nameOrLink}
+        otherRows={publicRows}
+        done={link ? follow : only ? write : next}
+      >
         {link && (
           <p class="pad">
             <button class="button main" onClick={follow}>
@@ -56,6 +68,11 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
         )}
       </PeoplePicker>
       <footer class="ends">
+        {!chosen.value.length && (
+          <button class="button" onClick={leave(() => navigate('#/public'))}>
+            {ofPublic.title}
+          </button>
+        )}
         {!chosen.value.length && (
           <button class="button" onClick={leave(() => void openSoon(call('SavedMessages.Open', {})))}>
             {t.savedMessages}
@@ -85,6 +102,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
   const open = useSignal(false);
   const busy = useSignal(false);
   const refused = useSignal('');
+  const photo = usePhotoField();
   const create = async (e: Event) => {
     e.preventDefault();
     if (busy.value || !name.value.trim()) return;
@@ -94,6 +112,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       const { conversation_id = 0 } = channel.value
         ? await enqueue('Channels.Create', { ...made, public: open.value })
         : await enqueue('Groups.Create', { ...made, join_rule: open.value ? 'OPEN' : 'INVITED' });
+      photo.save(conversation_id);
       closeSheet();
       navigate(toChat(conversation_id));
       if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), open.value);
@@ -102,8 +121,10 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       busy.value = false;
     }
   };
+  const title = channel.value ? t.newChannel : t.newGroup;
+  if (photo.cropper) return <Sheet title={title}>{photo.cropper}</Sheet>;
   return (
-    <Sheet title={channel.value ? t.newChannel : t.newGroup}>
+    <Sheet title={title}>
       <form class="form scroll" onSubmit={(e) => void create(e)}>
         <div class="tabs" role="group" aria-label={t.groupOrChannel}>
           {[false, true].map((is) => (
@@ -120,6 +141,7 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
           ))}
         </div>
         <p class="small soft">{channel.value ? t.channelSays : t.groupSays}</p>
+        {photo.field}
         <label class="field">
           <input
             autofocus

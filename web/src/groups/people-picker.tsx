@@ -8,7 +8,7 @@ import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
-import { me, nameOf, person, type Person } from '../store/state.ts';
+import { me, nameOf, person, requests, type Person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { hasAll, debounceMs, wordsOf } from '../i18n/search.ts';
 import { acquaintances, loadAcquaintances } from './acquaintances.ts';
@@ -20,6 +20,7 @@ interface PickerProps {
   done: () => void;
   without?: readonly string[];
   one?: boolean;
+  otherRows?: ComponentChildren[]; // Listed after the users.
   children?: ComponentChildren;
 }
 
@@ -59,12 +60,13 @@ export const peoplePickerSheet =
   };
 
 /** PeoplePicker is a searchable user list. If `children` is set, it replaces the list. */
-export function PeoplePicker({ chosen, sought, hint, done, without = [], one, children }: PickerProps) {
+export function PeoplePicker({ chosen, sought, hint, done, without = [], one, otherRows, children }: PickerProps) {
   useEffect(() => void loadAcquaintances(), []);
   const found = useFound(sought.value);
   const words = wordsOf(sought.value);
   const matches = (p: Person) => hasAll(`${nameOf(p)} ${p.username ?? ''}`, words);
-  const known = acquaintances.value.filter((id) => matches(person(id)));
+  const requesters = words.length ? requests.value.flatMap((d) => d.peer ?? []) : [];
+  const known = [...acquaintances.value, ...requesters].filter((id) => matches(person(id)));
   const shown = [...new Set([...known, ...found])].filter((id) => id !== me.value && !without.includes(id));
   const toggle = (id: string) => {
     chosen.value = chosen.value.includes(id)
@@ -122,7 +124,8 @@ export function PeoplePicker({ chosen, sought, hint, done, without = [], one, ch
           {shown.map((id) => (
             <PersonRow key={id} id={id} on={chosen.value.includes(id)} toggle={toggle} />
           ))}
-          {!shown.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
+          {otherRows}
+          {!shown.length && !otherRows?.length && <li class="soft">{words.length ? t.nobodyFound : t.nobodyKnown}</li>}
         </ul>
       )}
     </>

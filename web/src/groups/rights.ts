@@ -25,21 +25,21 @@ const moderating = [
   'CHANGE_SETTINGS',
   'MANAGE_ROLES',
 ] as const;
-export const allRights = [...memberRights, ...moderating];
+export const allRights = [...memberRights, 'MENTION_ALL' as const, ...moderating];
 export type Right = (typeof allRights)[number];
 
 const ofTribes: Right[] = ['COMMENT', 'ORGANISE', 'ADD_TO_ALBUMS'];
 
-/** applicableRights filters out tribe-only rights unless the conversation is a tribe. */
+/** applicableRights filters out the rights that have no effect in this type of conversation. */
 export const applicableRights = <R extends Right>(rights: readonly R[], { type }: GetGroupResponse) =>
-  rights.filter((r) => !ofTribes.includes(r) || type === 'TRIBE');
+  rights.filter((r) => (r === 'MENTION_ALL' ? type === 'GROUP' : !ofTribes.includes(r) || type === 'TRIBE'));
 
 const moderates = (right: string) => (moderating as readonly string[]).includes(right);
 
 function byRank(p: Permissions, of: 'MEMBER' | 'ADMIN', right: Right): boolean {
   if (right === 'SEND' || right === 'INVITE' || right === 'PIN' || right === 'CHANGE_INFO')
     return rank[of] >= rank[p[right.toLowerCase() as Lowercase<typeof right>] ?? 'MEMBER'];
-  return of === 'ADMIN' || (!moderates(right) && !p.withheld?.includes(right));
+  return of === 'ADMIN' || (!moderates(right) && right !== 'MENTION_ALL' && !p.withheld?.includes(right));
 }
 
 /** difference returns the rights that a user of rank `of` gains and loses when their custom role changes. */

@@ -5,10 +5,13 @@ import type { GetGroupResponse, Role } from '../api/types.gen.ts';
 import { Select, Rows, Switch } from '../ui/rows.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
-import { t } from '../i18n/all.ts';
+import { formatDuration, t } from '../i18n/all.ts';
 import { Dissolve } from './leave.tsx';
 import { contentRights, applicableRights } from './rights.ts';
 import { strings } from './strings.ts';
+
+/** Slow mode intervals in seconds, as in Telegram. */
+const slowModeIntervals = [0, 5, 10, 30, 60, 300, 900, 3600];
 
 export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetGroupResponse | undefined> }) {
   const conversation_id = d.conversation_id!;
@@ -49,6 +52,17 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
         {who('invite')}
         {who('change_info')}
         {who('pin')}
+        {now.type === 'GROUP' && (
+          <Select
+            name={strings.settings.slow_mode_seconds}
+            hint={strings.slowModeSays}
+            now={now.slow_mode_seconds ?? 0}
+            among={[...new Set([...slowModeIntervals, now.slow_mode_seconds ?? 0])].map(
+              (s) => [s, s ? formatDuration(s) : strings.off] as const,
+            )}
+            set={(slow_mode_seconds) => change({ slow_mode_seconds })}
+          />
+        )}
         {channel && (
           <Switch
             name={t.signatures}
@@ -77,22 +91,24 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
               name={t.openToAll}
               hint={channel ? t.openChannelSays : t.openToAllSays}
               on={now.join_rule === 'OPEN'}
-              set={(on) => change({ join_rule: on ? 'OPEN' : 'INVITED' })}
+              set={(on) => change({ join_rule: on ? 'OPEN' : now.username ? 'BY_REQUEST' : 'INVITED' })}
             />
             {now.join_rule !== 'OPEN' && (
               <Switch
                 name={strings.byRequest}
                 hint={strings.byRequestSays}
                 on={now.join_rule === 'BY_REQUEST'}
-                set={(on) => change({ join_rule: on ? 'BY_REQUEST' : 'INVITED' })}
+                set={(on) => change({ join_rule: on ? 'BY_REQUEST' : now.username ? 'OPEN' : 'INVITED' })}
               />
             )}
-            <Switch
-              name={t.oldMessages}
-              hint={t.oldMessagesSays}
-              on={!now.history_hidden}
-              set={(on) => change({ history_hidden: !on })}
-            />
+            {!now.username && (
+              <Switch
+                name={t.oldMessages}
+                hint={t.oldMessagesSays}
+                on={!now.history_hidden}
+                set={(on) => change({ history_hidden: !on })}
+              />
+            )}
           </Rows>
           {d.info?.role === 'OWNER' && (
             <Rows>

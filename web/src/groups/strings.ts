@@ -1,6 +1,7 @@
-// Lazy-loaded strings for roles, join requests, invite links and the admin log, in the current language.
+// Lazy-loaded strings for groups and their moderation, in the current language.
 
 import { loadStrings } from '../i18n/load.ts';
+import './groups.css';
 import './moderation.css';
 import type { Strings } from './i18n/en.ts';
 

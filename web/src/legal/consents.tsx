@@ -39,7 +39,8 @@ function wordsOf({ purpose = '', about }: ConsentItem, words: Record<string, { n
 const ofNearby = ({ purpose }: ConsentItem) =>
   purpose === nearby || purpose === encountersPurpose || purpose === 'interests';
 const forAdults = (c: ConsentItem) =>
-  ofNearby(c) || ['listed_page', 'recommendations', 'improve_assistants'].includes(c.purpose ?? '');
+  ofNearby(c) ||
+  ['listed_page', 'recommendations', 'browsing_recommendations', 'improve_assistants'].includes(c.purpose ?? '');
 
 /** WardPurposes renders a switch for each purpose that a guardian can allow for a child. */
 export const WardPurposes = ({ chosen, set }: { chosen: readonly string[]; set: (chosen: string[]) => void }) => (

@@ -1,50 +1,26 @@
-import type { ComponentChildren } from 'preact';
+import { h, type ComponentChildren } from 'preact';
+import { parseDocument, type MarkdownNode } from '../messages/markdown-tree.ts';
+import { isSafeUrl } from '../messages/spans.ts';
 
-/**
- * Markdown renders the subset used by the terms: headings, lists, bold text and links. It never interprets
- * HTML.
- */
+/** Markdown renders the terms. It never interprets HTML or loads images. */
 export const Markdown = ({ text }: { text: string }) => (
   <div class="marked" dir="auto">
-    {text
-      .trim()
-      .split(/\n\s*\n/)
-      .map((part, i) => (
-        <Part key={i} text={part} />
-      ))}
+    {parseDocument(text).map(render)}
   </div>
 );
 
-function Part({ text }: { text: string }) {
-  const [, marks, title = ''] = /^(#+)\s+(.*)/.exec(text) ?? [];
-  if (marks) return marks.length === 1 ? <h2>{words(title)}</h2> : <h3>{words(title)}</h3>;
-  if (/^[-*] /.test(text))
-    return (
-      <ul>
-        {text.split(/\n[-*] /).map((item, i) => (
-          <li key={i}>{words(item.replace(/^[-*] /, ''))}</li>
-        ))}
-      </ul>
+function render(node: MarkdownNode): ComponentChildren {
+  if (typeof node === 'string') return node;
+  const { tag, value = '' } = node;
+  const children = node.children.map(render);
+  if (tag === 'a')
+    return isSafeUrl(value) ? (
+      <a href={value} target="_blank" rel="noreferrer">
+        {children}
+      </a>
+    ) : (
+      children
     );
-  return <p>{words(text)}</p>;
-}
-
-/** words turns **bold** and [links](https://…) into elements. */
-function words(text: string): ComponentChildren[] {
-  return text
-    .replaceAll('\n', ' ')
-    .split(/(\*\*.+?\*\*|\[[^\]]+\]\(https?:[^)\s]+\))/)
-    .map((part) => {
-      const [, bold] = /^\*\*(.+)\*\*$/.exec(part) ?? [];
-      const [, name, to] = /^\[([^\]]+)\]\((.+)\)$/.exec(part) ?? [];
-      return bold ? (
-        <b>{bold}</b>
-      ) : name ? (
-        <a href={to} target="_blank" rel="noreferrer">
-          {name}
-        </a>
-      ) : (
-        part
-      );
-    });
+  if (tag === 'ol') return <ol start={Number(value || 1)}>{children}</ol>;
+  return h(tag === 'h1' ? 'h2' : tag.replace(/^h\d/, 'h3'), null, children); // The page has its own h1.
 }

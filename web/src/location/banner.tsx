@@ -4,7 +4,7 @@
 import { signal } from '@preact/signals';
 import type { OwnLiveResponseItem as Item } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { formatDistance } from '../ui/map.tsx';
+import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { toChat } from '../route.ts';

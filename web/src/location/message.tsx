@@ -4,7 +4,9 @@ import type { Content, LivePoint } from '../api/types.gen.ts';
 import { connected } from '../api/socket.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { distanceMetres } from '../ui/geo.ts';
-import { formatDistance } from '../ui/map.tsx';
+import { formatDistance } from '../map/distance.ts';
+import { tiles } from '../map/tiles.ts';
+import { PointMap } from '../map/view.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { truncate } from '../messages/preview.ts';
 import { Select, Rows } from '../ui/rows.tsx';
@@ -14,7 +16,7 @@ import { formatTime, t } from '../i18n/all.ts';
 import './location.css';
 import { LiveMap } from './map.tsx';
 import { ownShares } from './state.ts';
-import { isRough, formatPoint, zoomFor } from './points.ts';
+import { isRough, formatPoint, mapZoomFor, zoomFor } from './points.ts';
 import { alertRadius, setAlertRadius, stop, stopping } from './sender.ts';
 import { isStale, shares, useShare, type Share } from './shares.ts';
 import { Alert } from './banner.tsx';
@@ -30,14 +32,38 @@ export function LocationMessage({
   seq: number;
 }) {
   if (!location) return <LiveLocation conversation={conversation} seq={seq} />;
-  return (
+  const name = truncate(location.name) || t.location;
+  const map = { point: location, label: strings.mapOf(name), zoom: mapZoomFor(location) };
+  const details = () => (
     <div class="spot">
       <Icon name="place" />
       <span class="grow">
-        <b dir="auto">{truncate(location.name) || t.location}</b>
+        <b dir="auto">{name}</b>
         <MapLink point={location} />
       </span>
     </div>
+  );
+  const enlarge = () =>
+    openSheet(() => (
+      <Sheet title={t.location}>
+        <div class="pad scroll everybody">
+          <div class="map-box">
+            <PointMap {...map} />
+          </div>
+          {details()}
+        </div>
+      </Sheet>
+    ));
+  return (
+    <>
+      {tiles.value && (
+        <div class="glimpse">
+          <button aria-haspopup="dialog" aria-label={strings.enlargeMap} onClick={enlarge} />
+          <PointMap {...map} still />
+        </div>
+      )}
+      {details()}
+    </>
   );
 }
 
@@ -84,18 +110,18 @@ function LiveLocation({ conversation, seq }: { conversation: number; seq: number
   return (
     <>
       {share && (
-        <button
-          class="glimpse"
-          aria-haspopup="dialog"
-          onClick={() => openSheet(() => <AllShares conversation={conversation} />)}
-        >
+        <div class="glimpse">
+          <button
+            aria-label={strings.showAll}
+            aria-haspopup="dialog"
+            onClick={() => openSheet(() => <AllShares conversation={conversation} />)}
+          />
           {share.point ? (
-            <LiveMap list={[share]} label={strings.mapOf(whose(share))} />
+            <LiveMap still list={[share]} label={strings.mapOf(whose(share))} />
           ) : (
             <span class="ground small soft">{strings.noPoint}</span>
           )}
-          <span class="sr">{strings.showAll}</span>
-        </button>
+        </div>
       )}
       <div class={share ? 'spot' : 'spot past'}>
         <Icon name="activity" />
@@ -125,7 +151,11 @@ function AllShares({ conversation }: { conversation: number }) {
   return (
     <Sheet title={t.liveLocation}>
       <div class="pad scroll everybody" tabIndex={0}>
-        {placed.length > 0 && <LiveMap list={placed} label={strings.mapOf(placed.map(whose).join(', '))} />}
+        {placed.length > 0 && (
+          <div class="map-box">
+            <LiveMap list={placed} label={strings.mapOf(placed.map(whose).join(', '))} />
+          </div>
+        )}
         <Alert inside={conversation} />
         {list.length === 0 && <p class="soft">{strings.nobody}</p>}
         <ul>

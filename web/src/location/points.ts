@@ -42,3 +42,6 @@ export const isRough = ({ accuracy_m = 0 }: LivePoint) => accuracy_m > exact.met
  */
 export const zoomFor = ({ accuracy_m = 0 }: LivePoint) =>
   Math.max(0, exact.zoom - Math.floor(Math.log2(Math.max(1, accuracy_m / exact.metres))));
+
+/** mapZoomFor is like zoomFor, for the smaller maps inside the app. */
+export const mapZoomFor = (point: LivePoint) => Math.max(0, zoomFor(point) - 1);

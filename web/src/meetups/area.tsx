@@ -1,18 +1,21 @@
 // A meetup's area is an H3 cell about 1 km wide. Neither the organizer's nor the viewer's coordinates
-// leave the browser. The area is shown as text: a map is useless without streets, and tile requests would
-// reveal the viewer to the tile provider.
+// leave the browser. The area is shown as text, and on a map if the server has street tiles.
 
 import { useSignal } from '@preact/signals';
 import { latLngToCell } from 'h3-js';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Point } from '../ui/geo.ts';
-import { formatDistance } from '../ui/map.tsx';
+import { formatDistance } from '../map/distance.ts';
+import { tiles } from '../map/tiles.ts';
+import { MapView } from '../map/view.tsx';
 import { position } from '../nearby/locate.ts';
-import { centerOf } from '../nearby/outlines.ts';
+import { centerOf, outlineOf } from '../nearby/outlines.ts';
 import { distanceKm } from '../nearby/spots.ts';
 import { strings } from './strings.ts';
 
 const resolution = 8;
+/** The map zoom level that shows an area with the streets around it. */
+const zoom = 14;
 
 /** A user within this distance of the cell's center, in km, may be inside the area. */
 const near = 0.6;
@@ -27,6 +30,27 @@ function middle(area: string) {
 }
 
 export const AreaLabel = ({ area }: { area: string }) => <>{strings.around(middle(area).join(', '))}</>;
+
+/** MeetupMap draws an area on the street map. If `move` is set, the user can click to select another area. */
+export function MeetupMap({ area, move }: { area: string; move?: (area: string) => void }) {
+  if (!tiles.value) return null;
+  const outline = outlineOf(area);
+  return (
+    <>
+      <div class="map-box">
+        <MapView
+          label={strings.areaMap}
+          fit={outline}
+          zoom={zoom}
+          shapes={[{ area: outline }]}
+          still={!move}
+          pick={move && ((point) => move(areaOf(point)))}
+        />
+      </div>
+      {move && <p class="small soft">{strings.moveArea}</p>}
+    </>
+  );
+}
 
 export function MeetupArea({ area }: { area: string }) {
   const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
@@ -49,6 +73,7 @@ export function MeetupArea({ area }: { area: string }) {
       <p>
         <AreaLabel area={area} />
       </p>
+      <MeetupMap area={area} />
       <p class="acts">
         <a
           class="further"

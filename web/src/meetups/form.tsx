@@ -9,7 +9,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, RowLabel } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { parsePoint } from '../nearby/spots.ts';
+import type { NamedPoint } from '../towns/find.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { serverNow } from '../store/time.ts';
 import { formatNumber, t } from '../i18n/all.ts';
@@ -31,10 +31,7 @@ const most = { seats: 100_000, guests: 10, dates: 53 };
 /** The maximum recurrence interval that the form offers for each frequency. */
 const intervals = { DAILY: 14, WEEKLY: 8, MONTHLY: 6 };
 
-/**
- * fieldsOf returns the form values that remain editable after creation. `point` holds typed coordinates,
- * which are converted to an area before sending.
- */
+/** fieldsOf returns the form values that remain editable after creation. */
 const fieldsOf = ({ title = '', description = '', area = '', address = '', seats, guests = 0 }: MeetupItem = {}) => ({
   title,
   description,
@@ -42,7 +39,6 @@ const fieldsOf = ({ title = '', description = '', area = '', address = '', seats
   address,
   seats: seats ? `${seats}` : '',
   guests,
-  point: '',
 });
 type Fields = ReturnType<typeof fieldsOf>;
 
@@ -92,7 +88,7 @@ export function announce(conversation_id: number) {
     const recurrence = rule && `${rule};INTERVAL=${interval};COUNT=${Number(times)}`;
     const announced = enqueue('Meetups.Create', {
       conversation_id,
-      ...(await told(plan.value)),
+      ...told(plan.value),
       starts,
       ends,
       zone,
@@ -133,7 +129,7 @@ export function announce(conversation_id: number) {
 export function change({ g, renew }: MeetupState) {
   const fields = signal(fieldsOf(g));
   const save = async () => {
-    const [before, after] = [await told(fieldsOf(g)), await told(fields.value)];
+    const [before, after] = [told(fieldsOf(g)), told(fields.value)];
     const changed = Object.entries(after).filter(([key, value]) => value !== before[key as keyof typeof before]);
     if (changed.length)
       await enqueue('Meetups.Change', {
@@ -180,15 +176,8 @@ export function reschedule({
 
 const grid = () => import('./area.tsx');
 
-/** told converts form values to request fields. It throws if the coordinates are invalid. */
-async function told({ title, description, address, area, point, seats, guests }: Fields) {
-  const typed = area || !point.trim() ? null : parsePoint(point);
-  if (typed === undefined) throw new Error(strings.noPoint);
-  if (typed)
-    area = await grid().then(
-      (m) => m.areaOf(typed),
-      () => Promise.reject(new Error(t.notLoaded)),
-    );
+/** told converts form values to request fields. */
+function told({ title, description, address, area, seats, guests }: Fields) {
   return {
     title: title.trim(),
     description: description.trim(),
@@ -428,42 +417,42 @@ const VenueFields = ({ now, set }: FieldProps<Fields>) => (
   </>
 );
 
-function Area({ now: { area, point }, set }: FieldProps<Fields>) {
-  const [busy, failed] = [useSignal(false), useSignal(false)];
-  const locate = async () => {
-    [busy.value, failed.value] = [true, false];
-    await grid()
-      .then((m) => m.areaHere())
-      .then(
-        (here) => set({ area: here, point: '' }),
-        () => {
-          failed.value = true;
-        },
-      );
+function Area({ now: { area }, set }: FieldProps<Fields>) {
+  const [busy, error] = [useSignal(false), useSignal('')];
+  const town = useSignal({ area: '', name: '' });
+  /** locate selects the area around a town, or around the device's location. */
+  const locate = async (place?: NamedPoint) => {
+    [busy.value, error.value] = [true, ''];
+    try {
+      const { areaOf, areaHere } = await grid();
+      const chosen = place ? areaOf(place) : await areaHere();
+      if (place?.country) town.value = { area: chosen, name: place.name };
+      set({ area: chosen });
+    } catch {
+      error.value = place ? t.notLoaded : strings.noFix;
+    }
     busy.value = false;
   };
   return (
     <div class="labelled" role="group" aria-label={strings.area}>
       <span class="small soft">{strings.area}</span>
+      {!area && (
+        <Lazy
+          load={() => import('../towns/picker.tsx')}
+          what="PlacePicker"
+          props={{ choose: (place) => void locate(place) }}
+          quiet
+        />
+      )}
       <div class="acts">
-        {area ? (
+        {area && (
           <p class="field grow settled">
             <Icon name="place" small />
             <span class="cut">
+              {town.value.area === area && `${town.value.name} · `}
               <Lazy load={grid} what="AreaLabel" props={{ area }} quiet />
             </span>
           </p>
-        ) : (
-          <label class="field grow">
-            <input
-              dir="ltr"
-              autocomplete="off"
-              placeholder={strings.point}
-              aria-label={strings.point}
-              value={point}
-              onInput={(e) => set({ point: e.currentTarget.value })}
-            />
-          </label>
         )}
         <button
           type="button"
@@ -476,8 +465,9 @@ function Area({ now: { area, point }, set }: FieldProps<Fields>) {
           {!area && strings.here}
         </button>
       </div>
-      <p class={failed.value ? 'small wrong' : 'small faint'} aria-live="polite">
-        {failed.value ? strings.noFix : strings.areaSays}
+      {area && <Lazy load={grid} what="MeetupMap" props={{ area, move: (to) => set({ area: to }) }} quiet />}
+      <p class={error.value ? 'small wrong' : 'small faint'} aria-live="polite">
+        {error.value || strings.areaSays}
       </p>
     </div>
   );

@@ -12,7 +12,7 @@ import { closeMenu, openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { t } from '../i18n/index.ts';
-import { isRequested, isTranslatable, loadTranslationView } from '../translate/state.ts';
+import { isRequested, isTranscribable, isTranslatable, loadTranslationView, requestKey } from '../translate/state.ts';
 import { toggleSelected } from './selection.ts';
 import { replyTo, edit, editable } from './composer.tsx';
 import { pickEmoji } from './pick-emoji.ts';
@@ -30,6 +30,7 @@ type Permission = 'send' | 'invite' | 'change_info' | 'pin';
 
 /** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
+  if (d.visitor) return false;
   if (d.peer) return d.side !== 'CLOSED';
   if (d.info?.custom_rights)
     return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
@@ -46,7 +47,6 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const text = message.body.content?.text?.text ?? captionOf(message.body.content);
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
-  const voice = Boolean(message.body.content?.voice);
   const items: (MenuItem | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
@@ -59,14 +59,27 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         name: t.saveMessage,
         act: async () => (await import('./saved.ts')).saveMessage(conversation, seq),
       },
-    (text || voice) &&
+    text &&
       isTranslatable(d, message.body) && {
         icon: 'globe',
-        name: isRequested(d, seq) ? t.originalOnly : voice ? t.transcribe : t.translate,
-        act: async () => (await loadTranslationView()).toggle(`${conversation}/${seq}`, voice),
+        name: isRequested(d, seq) ? t.originalOnly : t.translate,
+        act: async () => (await loadTranslationView()).toggle(requestKey(d, seq)),
       },
+    isTranscribable(d, message.body) && {
+      icon: 'mic',
+      name: isRequested(d, seq, true) ? t.hideTranscript : t.transcribe,
+      act: async () => (await loadTranslationView()).toggle(requestKey(d, seq, true), true),
+    },
     editable(d, message) &&
       d.side !== 'CLOSED' && { icon: 'write', name: t.edit, act: () => edit(conversation, message) },
+    mine &&
+      message.body.content?.text?.preview &&
+      !message.body.forwarded &&
+      may(d, 'send') && {
+        icon: 'x',
+        name: t.removePreview,
+        act: () => void enqueue('Previews.Set', { conversation_id: conversation, seq }),
+      },
     may(d, 'pin') && {
       icon: 'pin',
       name: pinned ? t.unpin : t.pin,
@@ -129,6 +142,10 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         ),
     },
   ].map((i) => i || undefined) as (MenuItem | undefined)[];
+  if (d.visitor) {
+    const allowed = items.filter((i) => i && (i.icon === 'copy' || i.icon === 'people'));
+    return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
+  }
   openMenu(
     event,
     t.messageMenu,

@@ -3,14 +3,17 @@
 import { h } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
 import { pickFiles } from '../files/picker.ts';
-import { openMenu } from '../ui/menu.tsx';
+import { pickSticker } from '../stickers/entry.tsx';
+import { menuPosition, openMenu } from '../ui/menu.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
 
 export function attachMenu(event: Event, dialog: Dialog) {
+  const at = menuPosition(event);
   openMenu(event, t.add, [
     { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
+    { icon: 'sticker', name: t.sticker, act: () => void pickSticker(at, dialog.conversation_id!) },
     {
       icon: 'poll',
       name: t.poll,
@@ -18,6 +21,11 @@ export function attachMenu(event: Event, dialog: Dialog) {
         const { NewPoll } = await import('./new-poll.tsx');
         openSheet(() => h(NewPoll, { dialog }));
       },
+    },
+    {
+      icon: 'people',
+      name: t.contact,
+      act: async () => (await import('../cards/share-contact.tsx')).shareContact(dialog.conversation_id!),
     },
     {
       icon: 'place',

@@ -7,10 +7,12 @@ import { find } from '../store/log.ts';
 import { resend, discard, pending, uploading, type OutboxItem } from '../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { answersModule } from '../assistant/entry.tsx';
+import { LinkCard } from '../cards/link-card.tsx';
 import { authorOf, Ticks } from '../dialogs/list.tsx';
 import { captionOf, refOf } from '../files/content.ts';
 import { AttachmentFrame, frameOf } from '../files/frame.tsx';
 import { Views } from '../groups/views.tsx';
+import { StickerFrame, stickerOf } from '../stickers/entry.tsx';
 import { hue, isBundledImage } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -26,6 +28,7 @@ import { previewText } from './preview.ts';
 import { asMessage, Poll } from './poll.tsx';
 import { isPoll } from './polls.ts';
 import { Reactions } from './reactions.tsx';
+import { maskSpoilers } from './spans.ts';
 import { MessageText } from './message-text.tsx';
 
 interface BubbleProps {
@@ -53,6 +56,8 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
   const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
   const imageUrl = trusted ? bundledImageOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
+  const preview = body.content.text?.preview;
+  const sticker = (trusted || body.content.sticker?.pack === 'builtin') && stickerOf(body.content);
   const Generated = body.generated && answersModule()?.GeneratedMessage;
   return (
     <div
@@ -91,6 +96,8 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         <Generated conversation={conversation} message={message} />
       ) : isPoll(body) ? (
         <Poll dialog={d} message={message} />
+      ) : sticker ? (
+        <StickerFrame sticker={sticker} place={{ conversation_id: conversation, seq: message.seq }} />
       ) : body.content.location || body.content.live ? (
         <div class="located">
           <Lazy
@@ -100,6 +107,12 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
             quiet
           />
         </div>
+      ) : body.content.link ? (
+        <LinkCard
+          link={trusted ? body.content.link : { url: body.content.link.url }}
+          conversation={conversation}
+          seq={message.seq}
+        />
       ) : body.content.shared_post && trusted ? (
         <div class="located handing">
           <Lazy load={shared} what="SharedPost" props={body.content.shared_post} quiet />
@@ -109,20 +122,30 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       ) : (
         <Content message={body} imageUrl={imageUrl} />
       )}
-      {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value && !body.content.voice)) &&
-        isTranslatable(d, body) && (
-          <Lazy
-            load={loadTranslationView}
-            what="MessageTranslation"
-            props={{
-              conversation,
-              seq: message.seq,
-              content: message.body.content!,
-              chosen: isRequested(d, message.seq),
-            }}
-            quiet
-          />
-        )}
+      {isRequested(d, message.seq, true) && (
+        <Lazy
+          load={loadTranslationView}
+          what="MessageTranslation"
+          props={{ conversation, seq: message.seq, content: message.body.content!, chosen: true, audio: true }}
+          quiet
+        />
+      )}
+      {trusted && preview && (
+        <LinkCard link={preview} conversation={conversation} seq={edit ? undefined : message.seq} />
+      )}
+      {(isRequested(d, message.seq) || (isRequested(d) && message.by !== me.value)) && isTranslatable(d, body) && (
+        <Lazy
+          load={loadTranslationView}
+          what="MessageTranslation"
+          props={{
+            conversation,
+            seq: message.seq,
+            content: message.body.content!,
+            chosen: isRequested(d, message.seq),
+          }}
+          quiet
+        />
+      )}
       <span class="at" title={formatDateTime(message.at)}>
         {body.generated && !body.generated.notice && (
           <>
@@ -143,12 +166,13 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
         </time>
         {edit ? <Icon name="clock" small /> : <Ticks read={read} />}
       </span>
-      <Reactions conversation={conversation} seq={message.seq} />
+      <Reactions conversation={conversation} seq={message.seq} disabled={d.visitor} />
       <button class="icon act" aria-label={t.messageMenu} tabIndex={-1} onClick={open} />
     </div>
   );
 }
 
+const contact = () => import('../cards/contact-card.tsx');
 const place = () => import('../location/message.tsx');
 const shared = () => import('../tribes/shared-post.tsx');
 
@@ -166,9 +190,15 @@ function bundledImageOf(message: Message['body']): string | undefined {
   return isBundledImage(ref) ? ref : undefined;
 }
 
-/** Content renders a bundled image or text, and falls back to a one-line preview for other content. */
+/** Content renders a contact, a bundled image or text, and falls back to a one-line preview for other content. */
 function Content({ message, imageUrl }: { message: Message['body']; imageUrl?: string }) {
   const text = message.content?.text;
+  if (message.content?.contact)
+    return (
+      <div class="contact-card">
+        <Lazy load={contact} what="ContactCard" props={message.content.contact} quiet />
+      </div>
+    );
   if (imageUrl)
     return (
       <>
@@ -187,7 +217,7 @@ export function Quote({ conversation, message }: { conversation: number; message
   const original = find(log(conversation).value, seq);
   const by = message.replied_by ?? original?.by;
   const body = message.replied ?? original?.body;
-  const words = body?.content?.text?.text;
+  const words = maskSpoilers(body?.content?.text);
   const part =
     words && message.quote_length ? excerpt(words, message.quote_offset ?? 0, message.quote_length) : undefined;
   const who = by
@@ -239,11 +269,14 @@ export function UnsentMessage({ sending }: { sending: OutboxItem<'Messages.Send'
       {reply?.seq && <Quote conversation={sending.request.conversation_id!} message={{ reply_to: reply.seq }} />}
       {frame ? (
         <AttachmentFrame content={content!} conversation={sending.request.conversation_id!} sending={sending} />
+      ) : content?.sticker ? (
+        <StickerFrame sticker={content.sticker} />
       ) : content && isPoll({ content }) ? (
         <Poll dialog={dialog(sending.request.conversation_id!)!} message={asMessage(content, sending.at)} />
       ) : (
         <Content message={{ content }} imageUrl={bundledImageOf({ content })} />
       )}
+      <LinkCard link={content?.text?.preview} />
       {refused && <span class="from refused">{refused}</span>}
       <span class="at">
         {refused ? (

@@ -5,14 +5,16 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
-import { isSaved, type Dialog } from '../store/dialog.ts';
+import { isAssistant, isSaved, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { applyEvent, find, isMessage, lastSeq, type Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
-import { log, me, nameOf, person } from '../store/state.ts';
+import { dialog, log, me, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { captionOf, takesCaption, withCaption } from '../files/content.ts';
 import { useFileDrop } from '../files/picker.ts';
+import { PreviewBar, useDraftPreview, type DraftPreview } from '../cards/draft-preview.tsx';
+import { StickerButton } from '../stickers/entry.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { t } from '../i18n/index.ts';
@@ -20,15 +22,19 @@ import { attachMenu } from './attach-menu.ts';
 import { setDraft, draftIn, saveDraft, maxTextLength } from './drafts.ts';
 import { pickEmoji } from './pick-emoji.ts';
 import { previewText } from './preview.ts';
-import { splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
+import { asText, sameText, splitIntoMessages, replace, trimmed, applyInput, type RichText } from './entities.ts';
+import { awaitsMarkdown, draftLinks, loadMarkdown, markdown } from './load-markdown.ts';
+import { useTextTools } from './text-tools.tsx';
 import { useMentions } from './mentions.tsx';
-import { scheduleMenu, sendLater } from './schedule.ts';
+import { sendMenu, sendLater } from './schedule.ts';
+import { useSlowMode } from './slow-mode.ts';
 import { stillEditable } from './limits.ts';
 import { isPoll } from './polls.ts';
 
 interface ComposerState extends RichText {
   answers?: Message;
   edits?: Message;
+  preview?: DraftPreview;
 }
 
 /** The edit in progress. The draft is kept separately and reappears when the edit ends. */
@@ -79,13 +85,18 @@ export const editable = (d: Dialog, { by, body, at }: Message) =>
   !isPoll(body) &&
   (isSaved(d) || stillEditable(at));
 
+/** isPlain reports whether text is sent as typed. Captions have no entities, and a model reads Markdown itself. */
+const isPlain = (conversation: number, edits?: Message) =>
+  takesCaption(edits?.body.content) || isAssistant(dialog(conversation)?.peer);
+
 /** edit loads a message into the composer for editing. */
 export function edit(conversation: number, message: Message) {
   const text = message.body.content?.text;
   editing(conversation).value = {
     edits: message,
-    text: text?.text ?? captionOf(message.body.content),
-    marks: text?.entities,
+    ...(text && markdown.value && !isPlain(conversation, message)
+      ? markdown.value.toMarkdown(text)
+      : { text: text?.text ?? captionOf(message.body.content), marks: text?.entities }),
   };
   focus();
 }
@@ -112,6 +123,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const dragged = useFileDrop(d, !asks);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
+  const preview = useDraftPreview(conversation, asks ? [] : draftLinks(written), edits);
   useLayoutEffect(() => {
     grow(field.current!);
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
@@ -132,6 +144,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     put({ ...replace(begunIn(conversation), from, to, words), caret: from + words.length });
   };
   const mentions = useMentions(d, written, put);
+  const tools = useTextTools(field, written, (next) => fill(conversation, next), isPlain(conversation, edits));
   const write = ({ value, selectionStart }: HTMLTextAreaElement) => {
     fill(conversation, applyInput(written, value, selectionStart));
     if (!value || edits || Date.now() - told.current < typingPace) return;
@@ -143,13 +156,21 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
     else setDraft(conversation, { reply_seq: undefined });
   };
   const ready = (Boolean(text.trim()) && !asks?.held) || takesCaption(edits?.body.content); // An empty edit removes a caption.
-  const submit = (at?: number) => {
-    if (!ready) return;
+  const countdown = useSlowMode(d);
+  const wait = !edits && countdown;
+  const locked = !edits && d.state?.request_pending && !d.state.request_messages_left;
+  const submit = (at?: number, silent?: boolean) => {
+    if (!ready || locked || (wait && !at)) return;
+    if (awaitsMarkdown(text)) {
+      // The text stays in the field meanwhile, so it cannot be lost, sent twice or overtaken.
+      void loadMarkdown().then(() => begunIn(conversation).text === text && submit(at, silent));
+      return;
+    }
     told.current = 0;
-    batch(() => send(conversation, { ...trimmed(written), answers, edits }, at));
+    batch(() => send(conversation, { ...trimmed(written), answers, edits, preview }, at, silent));
   };
   const keys = (e: KeyboardEvent) => {
-    if (mentions.keys(e)) return;
+    if (mentions.keys(e) || tools.keys(e)) return;
     if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) {
       e.preventDefault();
       submit();
@@ -168,11 +189,13 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   return (
     <form
       class="composer"
+      inert={locked}
       onSubmit={(e) => {
         e.preventDefault();
         submit();
       }}
     >
+      <PreviewBar preview={preview} />
       {about && (
         <div class="about">
           <Icon name={edits ? 'write' : 'reply'} />
@@ -194,7 +217,13 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
           </button>
         </div>
       )}
-      {mentions.list}
+      {wait && (
+        <p class="about small soft" role="timer">
+          <Icon name="hourglass" small />
+          {t.slowModeWait(wait)}
+        </p>
+      )}
+      {mentions.list || tools.view}
       {!asks && (
         <button type="button" class="icon" aria-label={t.add} aria-haspopup="menu" onClick={(e) => attachMenu(e, d)}>
           <Icon name="attach" />
@@ -208,7 +237,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         dir="auto"
         placeholder={asks?.hint ?? t.message}
         aria-label={t.message}
-        aria-activedescendant={mentions.active}
+        aria-activedescendant={mentions.active ?? tools.active}
         value={text}
         onInput={(e) => {
           write(e.currentTarget);
@@ -217,6 +246,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         onSelect={(e) => mentions.moved(e.currentTarget)}
         onKeyDown={keys}
       />
+      {!text && !edits && !asks && <StickerButton conversation={conversation} />}
       <button
         type="button"
         class="icon"
@@ -227,14 +257,15 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
         <Icon name="smile" />
       </button>
       {asks?.stop ||
-        (text || edits || !records || asks ? (
+        (text || edits || wait || !records || asks ? (
           <button
             key="send"
             class="icon send"
             aria-label={edits ? t.save : t.send}
             disabled={!ready}
+            aria-disabled={Boolean(wait)} // The menu still works, for scheduling.
             onContextMenu={(e) => {
-              if (!edits) scheduleMenu(e, submit);
+              if (!edits) sendMenu(e, submit);
             }}
           >
             <Icon name={edits ? 'check' : 'send'} />
@@ -304,11 +335,11 @@ function grow(field: HTMLTextAreaElement) {
  * send submits a message or edit, or schedules the message if `at` is set. If the server rejects an edit
  * or a scheduled message, its text is restored to the composer.
  */
-function send(conversation: number, written: ComposerState, at?: number) {
-  const { text, marks, answers, edits } = written;
-  const says = (w: RichText): Content => ({
-    text: { text: w.text, ...(w.marks?.length && { entities: [...w.marks] }) },
-  });
+function send(conversation: number, written: ComposerState, at?: number, silent?: boolean) {
+  const { answers, edits, preview } = written;
+  const { text, marks } =
+    isPlain(conversation, edits) || !markdown.value ? written : markdown.value.parseMarkdown(written);
+  const says = (w: RichText): Content => ({ text: preview?.addTo(asText(w)) ?? asText(w) });
   const old = edits?.body.content;
   const content = old && takesCaption(old) ? withCaption(old, text) : says({ text, marks });
   const reply = answers && { seq: answers.seq };
@@ -316,24 +347,35 @@ function send(conversation: number, written: ComposerState, at?: number) {
     const back = () => {
       editing(conversation).value ??= written;
     };
-    if ((old?.text?.text ?? captionOf(old)) !== text)
-      enqueue('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content }).catch(back);
+    if (!sameText(old?.text ?? { text: captionOf(old) }, asText({ text, marks }))) {
+      const edited = enqueue('Messages.Edit', { conversation_id: conversation, seq: edits.seq, content });
+      edited.catch(back);
+      void preview?.addLater(
+        content.text!,
+        edited.then(() => edits),
+      );
+    } else if (old?.text?.preview && !content.text?.preview)
+      void enqueue('Previews.Set', { conversation_id: conversation, seq: edits.seq });
     editing(conversation).value = undefined;
     return;
   }
   if (at) {
-    void sendLater(conversation, { content, reply, at }).catch(() => {
+    void sendLater(conversation, { content, reply, at, silent }).catch(() => {
       const there = draftIn(conversation).text;
-      setDraft(conversation, there ? { text: `${there}\n${text}` } : { ...content.text, reply_seq: reply?.seq });
+      setDraft(
+        conversation,
+        there ? { text: `${there}\n${written.text}` } : { ...asText(written), reply_seq: reply?.seq },
+      );
       saveDraft(conversation); // Save now, because the user may have closed the chat already.
     });
   } else {
     for (const [i, part] of splitIntoMessages({ text, marks }, maxTextLength).entries()) {
-      void enqueue(
+      const sent = enqueue(
         'Messages.Send',
-        { conversation_id: conversation, content: says(part), ...(reply && !i && { reply }) },
+        { conversation_id: conversation, content: says(part), silent, ...(reply && !i && { reply }) },
         { since: lastSeq(log(conversation).value) ?? 0 },
       );
+      void preview?.addLater(says(part).text!, sent);
     }
   }
   setDraft(conversation, { text: '', entities: [], reply_seq: undefined });

@@ -60,6 +60,12 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
         </button>
       </header>
       <PinnedBar conversation={conversation} />
+      {d.info?.username && (
+        <p class="kept small soft" role="status">
+          <Icon name="globe" small />
+          {t.isPublic}
+        </p>
+      )}
       {placed && (
         <p class="kept small" role="status">
           <Icon name="warn" small />
@@ -92,6 +98,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       <History key={conversation} dialog={d} seq={seq} />
       <TypingIndicator dialog={d} />
       {d.side && <Lazy load={side} what="RequestBar" props={{ dialog: d }} />}
+      {!d.side && d.state?.request_pending && (
+        <Lazy load={side} what="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
+      )}
       {chosen ? (
         <Lazy load={() => import('./selection-bar.tsx')} what="SelectionBar" props={{ dialog: d, messages: chosen }} />
       ) : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? (

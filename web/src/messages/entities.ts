@@ -1,11 +1,24 @@
 // Keeps text entities, such as mentions and formatting, aligned with the text during editing. Offsets are
 // in UTF-16 code units, as on the server.
 
-import type { TextEntity } from '../api/types.gen.ts';
+import type { Text, TextEntity } from '../api/types.gen.ts';
 
 export interface RichText {
   text: string;
   marks?: readonly TextEntity[];
+}
+
+/** asText returns the API's form of a parsed message. */
+export const asText = ({ text, marks }: RichText): Text => ({ text, ...(marks?.length && { entities: [...marks] }) });
+
+/** sameText reports whether two texts have the same characters and entities, in any order. */
+export function sameText(a: Text, b: Text): boolean {
+  const key = ({ entities = [] }: Text) =>
+    entities
+      .map((e) => [e.type, e.offset ?? 0, e.length, e.value].join())
+      .sort()
+      .join('\n');
+  return a.text === b.text && key(a) === key(b);
 }
 
 /**
@@ -19,7 +32,7 @@ export function replace({ text, marks = [] }: RichText, from: number, to: number
     const end = start + (mark.length ?? 0);
     if (end <= from) return [mark];
     if (start >= to) return [{ ...mark, offset: start + by }];
-    if (mark.type === 'mention') return [];
+    if (mark.type === 'mention' || mark.type === 'mention_all') return [];
     const first = start < from ? start : from + words.length;
     const last = end > to ? end + by : from + (start < from && end === to ? words.length : 0);
     return last > first ? [{ ...mark, offset: first, length: last - first }] : [];
@@ -67,6 +80,12 @@ export function mentionQuery(text: string, caret: number): { from: number; name:
   return { from: match.index, name: match[1]! };
 }
 
+/** emojiQuery returns the shortcode that ends at the caret, such as ":thu", or "". It ignores emoticons and times. */
+export const emojiQuery = (text: string, caret: number) =>
+  /(?<=^|[\s\p{Extended_Pictographic}]|\ufe0f)[:：](?:\p{Ll}[\p{Ll}_]{1,31}|\p{sc=Han}{1,8}):?$/u.exec(
+    text.slice(0, caret),
+  )?.[0] ?? '';
+
 /**
  * insertMention replaces a partly typed mention with the user's name, and returns the new text and caret
  * position.
@@ -76,10 +95,10 @@ export function insertMention(
   from: number,
   to: number,
   name: string,
-  user: string,
+  user?: string, // Omit it to mention all members.
 ): RichText & { caret: number } {
   const next = replace(written, from, to, written.text[to] === ' ' ? `@${name}` : `@${name} `);
-  const mark = { type: 'mention', offset: from, length: name.length + 1, value: user };
+  const mark = { type: user ? 'mention' : 'mention_all', offset: from, length: name.length + 1, value: user };
   return {
     text: next.text,
     marks: [...next.marks!, mark].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0)),

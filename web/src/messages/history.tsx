@@ -13,6 +13,7 @@ import { me } from '../store/state.ts';
 import { catchingUp, trackConversation } from '../store/sync.ts';
 import { Answers } from '../assistant/entry.tsx';
 import { refOf } from '../files/content.ts';
+import { useActivity } from '../groups/activity.ts';
 import { moveFocusSideways } from '../ui/keyboard.ts';
 import { Icon } from '../ui/icons.tsx';
 import { modalCount } from '../ui/sheet.tsx';
@@ -34,6 +35,12 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
   useEffect(() => view.readElsewhere(Boolean(seq)), [view, d.state?.read]);
   const rows = view.shown();
   const unsent = view.atNow() ? onTheWay(conversation, view.log()) : [];
+  const atStart = !view.log().before && rows[0]?.seq === messagesOf(view.log())[0]?.seq;
+  const activity = useActivity(
+    d,
+    atStart ? 0 : (rows[0]?.seq ?? Infinity),
+    view.atNow() ? Infinity : (rows.at(-1)?.seq ?? 0),
+  );
   const written = pendingMessages(conversation).at(-1)?.at ?? 0;
   useEffect(() => view.wrote(written), [view, written]);
   useLayoutEffect(() => view.settle());
@@ -62,8 +69,8 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
         onScroll={() => view.scrolled()}
         onKeyDown={walk}
       >
-        <ol class="log">
-          <MessageGroups dialog={d} rows={rows} unsent={unsent} fresh={view.fresh} />
+        <ol class="log" data-protected={d.info?.protected || undefined}>
+          <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
           {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>

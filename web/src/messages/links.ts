@@ -1,4 +1,7 @@
-// Finds links in plain text. The server applies the same rules in internal/service/publicpages/links.go.
+// Finds links in plain text. For URLs with a scheme or "www.", the server applies the same rules in
+// internal/service/publicpages/links.go.
+
+import { LinkifyIt } from 'linkify-it';
 
 /** Matches a link up to its port. The groups are the prefix and the host, which has at most 253 characters (RFC 1035). */
 const linkStart =
@@ -14,8 +17,53 @@ const delimiter =
 /** Punctuation that is allowed inside a link but not at its end. */
 const trailing = /[.,;:!?'*([{]|(?![!-~])\p{P}/u;
 
-/** findLinks returns the links of a text, with their ranges in UTF-16 code units. */
-export function findLinks(text: string): { from: number; to: number; url: string }[] {
+/**
+ * The top-level domains that make a host a link even without a path. Others would match "main.py" and
+ * "done.It". The server checks SEND_LINKS with the same list, in actors/conversation/content_rights.go.
+ */
+export const commonTLDs = `ai app ar au biz br ca ch cn co com cz de dev dk edu es eu fi fm fr gg gov gr hk hu
+ie il info io ir jp kr kz me mx net nl nz org pt ro ru se sg tr tv tw ua uk uz vn xyz za`.split(/\s/);
+
+const linkify = new LinkifyIt({ fuzzyLink: true }).tlds(commonTLDs, true);
+
+interface Link {
+  from: number;
+  to: number;
+  url: string;
+}
+
+/** findLinks returns the URLs, bare domains and email addresses in a text, with their ranges in UTF-16 code units. */
+export function findLinks(text: string): Link[] {
+  let end = 0;
+  return [...findUrls(text), ...findBareLinks(text)]
+    .sort((a, b) => a.from - b.from)
+    .filter((link) => {
+      if (link.from < end) return false;
+      end = link.to;
+      return true;
+    });
+}
+
+function findBareLinks(text: string): Link[] {
+  if (!/\.([a-z]{2}|рф)/i.test(text)) return [];
+  // linkify-it would read adjacent Chinese text, emoji and Markdown markers as part of the address.
+  const spaced = text.replace(/[^!-~\p{sc=Latin}\p{sc=Cyrl}]|[*|~`[\]]|[:,](?!\/\/|\d)/gu, (c) => ' '.repeat(c.length));
+  let end = 0;
+  return (linkify.match(spaced) ?? []).flatMap(({ schema, raw, index: from, lastIndex }) => {
+    if (from < end || text[from - 1] === '\\') return [];
+    if (schema === 'mailto:')
+      return /^[\w.+'-]+@.+\.([a-z]{2,}|рф)$/i.test(raw) ? { from, to: lastIndex, url: `mailto:${raw}` } : [];
+    const host = raw.split(/[/?#]/)[0]!;
+    const tld = host.split('.').at(-1)!.toLowerCase();
+    const rest = text.slice(from + host.length);
+    const known = commonTLDs.includes(tld) || tld === 'рф' || (rest[0] === '/' && /^[a-z]+$/.test(tld));
+    if (schema || !known || /^[(@]/.test(rest)) return []; // log.info(x) is a function call.
+    end = from + host.length + pathLength(rest);
+    return { from, to: end, url: `https://${text.slice(from, end)}` };
+  });
+}
+
+function findUrls(text: string): Link[] {
   const links = [];
   for (let m = linkStart.exec(text); m; m = linkStart.exec(text)) {
     const [from, end, length] = [m.index, linkStart.lastIndex, hostLength(m[2]!)];

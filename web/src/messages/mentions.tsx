@@ -3,33 +3,37 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { Dialog } from '../store/dialog.ts';
+import { moderates, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
-import { dialog, knownPeople, me, nameOf, person, type Person } from '../store/state.ts';
+import { dialog, knownPeople, me, nameOf, person, replacePeople, type Person } from '../store/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icons.tsx';
 import { t } from '../i18n/index.ts';
 import { foldName, wordsOf } from '../i18n/search.ts';
 import { mentionQuery, insertMention, type RichText } from './entities.ts';
 
-/** Maximum number of members to load for autocomplete. In larger groups, `seek` finds additional matches. */
+/** Maximum number of members to load for autocomplete. Larger groups load a few, and are searched. */
 const most = 500;
+const few = 20;
+const isSearched = (conversation: number) => (dialog(conversation)?.info?.members ?? 0) > most;
 const members = perConversation<readonly string[]>([]);
 
 async function ask(conversation: number) {
   const found: string[] = [];
+  const limit = isSearched(conversation) ? few : most;
   let cursor: string | undefined;
   do {
-    const page = await call('Groups.Members', { conversation_id: conversation, cursor });
+    const page = await call('Groups.Members', { conversation_id: conversation, cursor, limit });
     found.push(...(page.members ?? []).map((m) => m.user_id!));
     cursor = page.cursor;
-  } while (cursor && found.length < most);
+  } while (cursor && found.length < limit);
   members(conversation).value = found;
 }
 
 /** Usernames learned from successful lookups, by user ID. A user's card may omit the username. */
 const foundAs = new Map<string, string>();
 
-/** seek finds members outside the loaded list, by matching cached users and by exact username lookup. */
+/** seek finds members without scanning the group, by matching cached users and by exact username lookup. */
 async function seek(conversation_id: number, name: string): Promise<string[]> {
   const listed = new Set(members(conversation_id).value);
   const met = matching(
@@ -43,6 +47,22 @@ async function seek(conversation_id: number, name: string): Promise<string[]> {
   if (typeof named === 'string') foundAs.set(named, name);
   const found = await call('Groups.GetMembers', { conversation_id, user_ids: met.concat(named) });
   return (found.members ?? []).map((m) => m.user_id!);
+}
+
+/** Maximum number of Search.Members pages per query. Each scans up to 1,000 members. */
+const maxSearchPages = 10;
+
+/** search passes matching members to `add`, until it has found enough or is aborted. */
+async function search(conversation_id: number, words: string, add: (ids: string[]) => void, signal: AbortSignal) {
+  let cursor: string | undefined;
+  for (let n = 0, found = 0; n < maxSearchPages && found < shown && !signal.aborted; n++) {
+    const { people = [], cursor: next } = await call('Search.Members', { conversation_id, words, cursor });
+    replacePeople(people);
+    add(people.map((p) => p.user_id!));
+    found += people.length;
+    cursor = next;
+    if (!cursor) return;
+  }
 }
 
 /** Debounce delay for member lookups, in ms. */
@@ -59,18 +79,19 @@ export function useMembers(conversation: number, sought: string | undefined): Pe
     if (wanted) void ask(conversation).catch(() => {});
   }, [wanted]);
   useEffect(() => {
-    if (!sought || (dialog(conversation)?.info?.members ?? 0) <= most) return;
+    if (!sought || !isSearched(conversation)) return;
+    const stop = new AbortController();
+    const add = (ids: string[]) => {
+      further.value = [...new Set([...further.value, ...ids])].slice(-most);
+    };
     const timer = setTimeout(
-      () =>
-        seek(conversation, sought).then(
-          (ids) => {
-            further.value = [...ids, ...further.value].slice(0, most);
-          },
-          () => {},
-        ),
+      () => Promise.allSettled([seek(conversation, sought).then(add), search(conversation, sought, add, stop.signal)]),
       pause,
     );
-    return () => clearTimeout(timer);
+    return () => {
+      clearTimeout(timer);
+      stop.abort();
+    };
   }, [sought]);
   return wanted
     ? [...new Set([...further.value, ...members(conversation).value])].filter((id) => id !== me.value).map(person)
@@ -103,10 +124,16 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
       ? mentionQuery(written.text, caret.value)
       : undefined;
   const all = useMembers(conversation, begun?.name);
-  const found = begun ? matching(all, begun.name) : [];
+  const found: (Person | 'all')[] = begun ? matching(all, begun.name) : [];
+  // @all comes last, so that pressing Enter does not notify everyone by accident.
+  if (begun && 'all'.startsWith(begun.name.toLowerCase()) && d.info?.type === 'GROUP' && moderates(d, 'MENTION_ALL'))
+    found.push('all');
   const now = Math.min(at.value, found.length - 1);
-  const choose = (p: Person) => {
-    const next = insertMention(written, begun!.from, caret.value, calledBy(p, all), p.user_id);
+  const choose = (p: Person | 'all') => {
+    const next =
+      p === 'all'
+        ? insertMention(written, begun!.from, caret.value, p)
+        : insertMention(written, begun!.from, caret.value, calledBy(p, all), p.user_id);
     caret.value = next.caret;
     take(next);
   };
@@ -135,7 +162,7 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
       {found.map((p, i) => (
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field
         <li
-          key={p.user_id}
+          key={p === 'all' ? '' : p.user_id}
           id={`offer-${i}`}
           // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
           role="option"
@@ -145,11 +172,23 @@ export function useMentions(d: Dialog, written: RichText, take: (next: RichText 
             choose(p);
           }}
         >
-          <PersonAvatar id={p.user_id} size={28} />
-          <b class="cut" dir="auto">
-            {nameOf(p)}
-          </b>
-          {p.username && <span class="small soft cut">@{p.username}</span>}
+          {p === 'all' ? (
+            <>
+              <span class="everyone">
+                <Icon name="people" />
+              </span>
+              <b>@all</b>
+              <span class="small soft cut">{t.mentionAll}</span>
+            </>
+          ) : (
+            <>
+              <PersonAvatar id={p.user_id} size={28} />
+              <b class="cut" dir="auto">
+                {nameOf(p)}
+              </b>
+              {p.username && <span class="small soft cut">@{p.username}</span>}
+            </>
+          )}
         </li>
       ))}
     </ul>

@@ -3,13 +3,16 @@
 
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
+import type { GroupActivity } from '../api/types.gen.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { openMissed } from '../catchup/entry.ts';
 import { readThrough, wasRead } from '../dialogs/list.tsx';
+import { isGroupOrChannel } from '../groups/activity.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { openPerson } from '../profiles/open.tsx';
 import { formatDate, sameDay, t } from '../i18n/index.ts';
 import { Bubble, UnsentMessage } from './bubble.tsx';
@@ -30,11 +33,12 @@ export interface UnreadRange {
 interface Props {
   dialog: Dialog;
   rows: Message[];
+  activity?: GroupActivity[];
   unsent: OutboxItem<'Messages.Send'>[];
   fresh?: UnreadRange;
 }
 
-export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
+export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Props) {
   // Every event replaces the dialog. Memoize it, so that bubbles rerender only when a field that they use
   // changes.
   const d = useMemo(() => dialog, [dialog.conversation_id, dialog.info, dialog.peer, dialog.side]);
@@ -44,16 +48,33 @@ export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
   const group = !d.peer;
   const signed = (m: Message) => group && !m.body.system && (m.by || !hasPosts(d));
   const line = fresh ? rows.findIndex((m) => m.seq > fresh.after && m.by !== me.value && !m.body.revoked) : -1;
-  for (let i = 0; i < rows.length; ) {
-    const first = rows[i]!;
-    const before = rows[i - 1];
-    if (!before || !sameDay(before.at, first.at)) {
+  let lastAt = 0;
+  const showDay = (at: number, seq: number) => {
+    if (!sameDay(lastAt, at))
       out.push(
-        <li class="day" key={`day ${first.seq}`}>
-          <time dateTime={new Date(first.at).toISOString().slice(0, 10)}>{formatDate(first.at)}</time>
+        <li class="day" key={`day ${seq}`}>
+          <time dateTime={new Date(at).toISOString().slice(0, 10)}>{formatDate(at)}</time>
         </li>,
       );
+    lastAt = at;
+  };
+  const changes = [...activity]; // The changes that are not rendered yet.
+  const changedBefore = (seq: number) => (changes[0]?.seq ?? Infinity) < seq;
+  const showActivity = (before: number) => {
+    while (changedBefore(before)) {
+      const { at = 0, seq = 0 } = changes[0]!;
+      const props = { items: [changes.shift()!], channel: hasPosts(d) };
+      while (changedBefore(before) && sameDay(at, changes[0]!.at!)) props.items.push(changes.shift()!);
+      showDay(at, seq);
+      out.push(
+        <Lazy key={seq} load={() => import('../groups/activity-lines.tsx')} what="ActivityLines" props={props} quiet />,
+      );
     }
+  };
+  for (let i = 0; i < rows.length; ) {
+    const first = rows[i]!;
+    showActivity(first.seq);
+    showDay(first.at, first.seq);
     if (i === line)
       out.push(
         <li class="new" key="new">
@@ -74,10 +95,11 @@ export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
       );
     }
     let end = i + 1;
-    while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!)) end++;
+    while (end < rows.length && end !== line && goesOn(rows[end - 1]!, rows[end]!) && !changedBefore(rows[end]!.seq))
+      end++;
     const turn = rows.slice(i, end);
     const mine = first.by === me.value;
-    const last = end === rows.length && mine ? unsent : [];
+    const last = end === rows.length && mine && !changes.length ? unsent : [];
     out.push(
       <li
         class={mine ? 'turn mine' : first.body.system ? 'turn alone system' : signed(first) ? 'turn' : 'turn alone'}
@@ -102,7 +124,9 @@ export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
     );
     i = end;
   }
-  if (unsent.length && rows.at(-1)?.by !== me.value) {
+  const endsWithOwn = rows.at(-1)?.by === me.value && !changes.length;
+  showActivity(Infinity);
+  if (unsent.length && !endsWithOwn) {
     out.push(
       <li class="turn mine" key="unsent">
         <div class="says">
@@ -113,6 +137,16 @@ export function MessageGroups({ dialog, rows, unsent, fresh }: Props) {
       </li>,
     );
   }
+  if (isGroupOrChannel(d) && !d.visitor && !rows.length && !unsent.length && !dialog.state?.last)
+    out.push(
+      <Lazy
+        key="empty"
+        load={() => import('../groups/invite-buttons.tsx')}
+        what="EmptyGroup"
+        props={{ dialog: d }}
+        quiet
+      />,
+    );
   if (!out.length && !dialog.state?.last) return <li class="day">{t.nothingSaid}</li>;
   return <>{out}</>;
 }

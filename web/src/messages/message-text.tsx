@@ -3,8 +3,10 @@
 import type { ComponentChildren } from 'preact';
 import type { Text as Said } from '../api/types.gen.ts';
 import { openPerson } from '../profiles/open.tsx';
+import { toUsername } from '../route.ts';
 import { me } from '../store/state.ts';
-import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
+import { CodeBlock, Spoiler, TextLink } from './formatted.tsx';
+import { spansOf, type Span } from './spans.ts';
 
 /** HashtagLink returns the URL for a hashtag. If none is provided, hashtags render as plain text. */
 type HashtagLink = (tag: string) => string;
@@ -33,12 +35,24 @@ export function renderSpans(
       mark(part, text.slice(part.from, part.to), renderSpans(text, part.from, part.to, part.parts, tagged), tagged),
     );
     from = part.to;
+    if ((part.type === 'pre' || part.type === 'quote') && text[from] === '\n') from++; // A block ends its own line.
   }
   return [...out, text.slice(from, to)];
 }
 
-function mark({ type, value }: Span, text: string, inner: ComponentChildren, tagged?: HashtagLink): ComponentChildren {
+function mark(
+  { type, value, from }: Span,
+  text: string,
+  inner: ComponentChildren,
+  tagged?: HashtagLink,
+): ComponentChildren {
   switch (type) {
+    case 'username':
+      return (
+        <a class="mention" tabIndex={-1} href={toUsername(text.slice(1))}>
+          {inner}
+        </a>
+      );
     case 'hashtag':
       return tagged && isHashtag(text) ? (
         <a class="mention" href={tagged(text.slice(1))}>
@@ -47,6 +61,8 @@ function mark({ type, value }: Span, text: string, inner: ComponentChildren, tag
       ) : (
         inner
       );
+    case 'mention_all':
+      return <span class="me">{inner}</span>;
     case 'mention':
       return value === me.value ? (
         <span class="me">{inner}</span>
@@ -66,10 +82,27 @@ function mark({ type, value }: Span, text: string, inner: ComponentChildren, tag
     case 'strike':
       return <s>{inner}</s>;
     case 'code':
-    case 'pre':
       return <code>{inner}</code>;
+    case 'pre':
+      return (
+        <CodeBlock code={text} language={value}>
+          {inner}
+        </CodeBlock>
+      );
+    case 'quote':
+      return (
+        <span class="block-quote" dir="auto">
+          {inner}
+        </span>
+      );
+    case 'spoiler':
+      return <Spoiler key={`${from} ${text}`}>{inner}</Spoiler>;
     case 'link':
-      return link(value ?? text, text, inner);
+      return (
+        <TextLink url={value ?? text} text={text}>
+          {inner}
+        </TextLink>
+      );
     default:
       return inner;
   }
@@ -80,30 +113,6 @@ function mark({ type, value }: Span, text: string, inner: ComponentChildren, tag
  * cannot be URL-encoded.
  */
 const isHashtag = (text: string) => /^[#＃]\P{Cs}+$/u.test(text);
-
-/**
- * link renders a link, followed by its real host if the text does not match it. `dir` isolates the link
- * from bidi overrides in the surrounding text.
- */
-function link(url: string, text: string, inner: ComponentChildren): ComponentChildren {
-  const host = hostOf(url);
-  if (!host) return inner;
-  return (
-    <>
-      <a href={url} dir="auto" tabIndex={-1} target="_blank" rel="noopener noreferrer">
-        {inner}
-      </a>
-      {!matchesHost(text, host) && (
-        <>
-          {' '}
-          <span class="soft" dir="ltr">
-            ({host})
-          </span>
-        </>
-      )}
-    </>
-  );
-}
 
 /**
  * isEmoji reports whether the text is just 1 to 3 emoji, which are shown enlarged. Check the length first:

@@ -28,7 +28,7 @@ export function Poll({ dialog: d, message }: { dialog: Dialog; message: Message 
   const { options = [], mine = [], quiz, solution } = poll;
   const { voters = 0, votes = [] } = poll.result ?? {};
   const told = !quiz || mine.length > 0 || over; // Quiz results are hidden until the user answers.
-  const fixed = !known || !d.info || over || (quiz && mine.length > 0);
+  const fixed = !known || !d.info || d.visitor || over || (quiz && mine.length > 0);
   return (
     <div class="poll" role="group" aria-label={kindOf(poll)}>
       <b class="ask" dir="auto">
@@ -97,7 +97,7 @@ function PollFooter({
 }) {
   const voters = poll.result?.voters ?? 0;
   const ends = over ? t.pollClosed : poll.closes_at ? t.closesAt(formatFutureTime(poll.closes_at)) : '';
-  const open = voters > 0 && !poll.anonymous && d.info && (!hasPosts(d) || isAdmin(d));
+  const open = voters > 0 && !poll.anonymous && d.info && !d.visitor && (!hasPosts(d) || isAdmin(d));
   return (
     <span class="foot">
       {open ? (

@@ -3,6 +3,7 @@
 import type { MessageSent } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
 import { t } from '../i18n/index.ts';
+import { maskSpoilers } from './spans.ts';
 
 /** truncate limits text to 300 characters. Some maximum-length texts take a browser seconds to lay out. */
 export const truncate = (text = '') => text.replace(/^(.{300}).+/su, '$1…');
@@ -20,11 +21,12 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (!c) return t.cannotSee;
   if (meetupOf(message)) return `${t.event}: ${meetupOf(message)}`;
   if (message.generated?.notice) return t.noAnswer; // The notice is untranslated and may mention self-harm.
-  if (message.generated) return c.text?.text?.replace(/\*\*|#{2,6} | ?\[\d+\]/g, '').replaceAll('\n', ' ') ?? '';
-  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : (c.text.text?.replaceAll('\n', ' ') ?? '');
+  if (message.generated)
+    return c.text?.text?.replace(/^.*<\/think>\s*|\*\*|#{2,6} | ?\[\d+\]/gs, '').replaceAll('\n', ' ') ?? '';
+  if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : maskSpoilers(c.text).replaceAll('\n', ' ');
   if (c.post)
     return (
-      captionOf(c).replaceAll('\n', ' ') ||
+      maskSpoilers(c.post.text).replaceAll('\n', ' ') ||
       (c.post.items ? (c.post.items[0]!.video ? t.video : t.photo) : (c.post.link?.url ?? t.post))
     );
   if (c.shared_post) return t.post;

@@ -94,7 +94,7 @@ export async function react(conversation: number, seq: number, emoji: string) {
   ); // A failed request leaves the outbox, which reverts the optimistic update.
 }
 
-export function Reactions({ conversation, seq }: { conversation: number; seq: number }) {
+export function Reactions({ conversation, seq, disabled }: { conversation: number; seq: number; disabled?: boolean }) {
   const { counts, mine } = reactionsTo(conversation, seq);
   if (!counts.length) return null;
   return (
@@ -106,6 +106,7 @@ export function Reactions({ conversation, seq }: { conversation: number; seq: nu
           <button
             key={c.emoji}
             tabIndex={-1}
+            disabled={disabled}
             aria-pressed={mine.includes(c.emoji!)}
             title={names.length ? formatList(more > 0 ? [...names, t.others(more)] : names) : undefined}
             aria-label={t.reacted(c.emoji!, c.count ?? 0)}

@@ -35,13 +35,17 @@ export interface ScheduledMessage {
   content: Content;
   reply?: Reply;
   at: number;
+  silent?: boolean;
 }
 export const sendLater = (conversation: number, message: ScheduledMessage) =>
   enqueue('Timers.Schedule', { conversation_id: conversation, ...message });
 
-/** scheduleMenu opens a menu for choosing a send time. */
-export function scheduleMenu(event: Event, choose: (at: number) => void) {
+/** Submit sends the composer's text, or schedules it if `at` is set. */
+export type Submit = (at?: number, silent?: boolean) => void;
+
+/** sendMenu opens the Send button's menu, for sending silently or later. */
+export function sendMenu(event: Event, submit: Submit) {
   event.preventDefault();
   const place = menuPosition(event);
-  void import('./scheduled.tsx').then((m) => m.timePresetMenu(place, choose));
+  void import('./scheduled.tsx').then((m) => m.openSendMenu(place, submit));
 }

@@ -1,17 +1,21 @@
 // Sheets for listing, editing, sending and canceling scheduled messages.
 
 import { useSignal } from '@preact/signals';
+import { useRef } from 'preact/hooks';
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
 import type { ScheduledItem } from '../api/types.gen.ts';
 import { discard, pending, enqueue } from '../store/outbox.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu, type MenuPosition } from '../ui/menu.tsx';
+import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { formatFutureTime, t } from '../i18n/all.ts';
 import { previewText } from './preview.ts';
-import { fetchScheduled, scheduledIn } from './schedule.ts';
-import { trimmed, applyInput, type RichText } from './entities.ts';
+import { fetchScheduled, scheduledIn, type Submit } from './schedule.ts';
+import { asText, applyInput } from './entities.ts';
+import { parseMarkdown, toMarkdown } from './markdown.ts';
+import { useTextTools } from './text-tools.tsx';
 import { timePresets } from './time-presets.ts';
 
 export const showScheduled = (conversation: number) => openSheet(() => <ScheduledList conversation={conversation} />);
@@ -73,6 +77,7 @@ function Item({ conversation: conversation_id, item }: { conversation: number; i
               : item.stopped
                 ? t.stoppedByTakeBack
                 : formatFutureTime(item.at!)}
+          {item.silent && ` · ${t.withoutSound}`}
         </span>
       </span>
       {!going && (
@@ -108,16 +113,19 @@ export const Time = ({ at, set }: { at: number; set: (at: number) => void }) => 
 
 function Change({ conversation, item }: { conversation: number; item: ScheduledItem }) {
   const text = item.content?.text;
-  const written = useSignal<RichText>({ text: text?.text ?? '', marks: text?.entities });
+  const written = useSignal(toMarkdown(text ?? {}));
+  const field = useRef<HTMLTextAreaElement>(null);
+  const tools = useTextTools(field, written.value, (next) => {
+    written.value = next;
+  });
   const at = useSignal(item.at!);
   const submit = (e: Event) => {
     e.preventDefault();
-    const { text: words, marks } = trimmed(written.value);
     void enqueue('Timers.ChangeScheduled', {
       conversation_id: conversation,
       id: item.id,
       at: at.value,
-      ...(text && { content: { text: { text: words, entities: [...(marks ?? [])] } } }),
+      ...(text && { content: { text: asText(parseMarkdown(written.value)) } }),
     });
     showScheduled(conversation);
   };
@@ -132,12 +140,16 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
             required
             dir="auto"
             aria-label={t.message}
+            aria-activedescendant={tools.active}
+            ref={field}
+            onKeyDown={tools.keys}
             value={written.value.text}
             onInput={(e) => {
               written.value = applyInput(written.value, e.currentTarget.value, e.currentTarget.selectionStart);
             }}
           />
         )}
+        {tools.view}
         <Time
           at={at.value}
           set={(next) => {
@@ -154,8 +166,9 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
   );
 }
 
-export const timePresetMenu = (place: MenuPosition, choose: (at: number) => void) =>
-  openMenu(place, t.sendLater, [
+export const openSendMenu = (place: MenuPosition, choose: Submit) =>
+  openMenu(place, t.sendOptions, [
+    { icon: 'quiet', name: t.sendSilently, act: () => choose(undefined, true) },
     ...timePresets(Date.now()).map(({ when, at }) => ({
       icon: 'clock' as const,
       name: t.moments[when](formatFutureTime(at)),
@@ -165,8 +178,9 @@ export const timePresetMenu = (place: MenuPosition, choose: (at: number) => void
   ]);
 
 /** pickDateTime opens a date and time picker. */
-export const pickDateTime = (choose: (at: number) => void) =>
+export const pickDateTime = (choose: (at: number, silent: boolean) => void) =>
   openSheet(() => {
+    const silent = useSignal(false);
     const at = useSignal(Math.ceil((Date.now() + 3_600_000) / 900_000) * 900_000);
     return (
       <Sheet title={t.sendLater}>
@@ -175,7 +189,7 @@ export const pickDateTime = (choose: (at: number) => void) =>
           onSubmit={(e) => {
             e.preventDefault();
             closeSheet();
-            choose(at.value);
+            choose(at.value, silent.value);
           }}
         >
           <Time
@@ -184,6 +198,15 @@ export const pickDateTime = (choose: (at: number) => void) =>
               at.value = next;
             }}
           />
+          <ul class="rows">
+            <Switch
+              name={t.sendSilently}
+              on={silent.value}
+              set={(on) => {
+                silent.value = on;
+              }}
+            />
+          </ul>
           <footer class="ends">
             <button class="button main">{t.sendThen(formatFutureTime(at.value))}</button>
           </footer>

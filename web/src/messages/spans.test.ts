@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import serverSource from '../../../actors/conversation/content_rights.go?raw';
+import bareLinkCases from '../../../actors/conversation/testdata/bare_links.json';
 import linkCases from '../../../internal/service/publicpages/testdata/links.json';
 import type { TextEntity } from '../api/types.gen.ts';
+import { commonTLDs } from './links.ts';
 import { hostOf, matchesHost, spansOf, type Span } from './spans.ts';
 
 /** drawn writes parts as tags, to see what is in what. */
@@ -54,9 +57,13 @@ describe('marked parts', () => {
 });
 
 describe('a link', () => {
-  it.each(linkCases)('is found in %s', (marked) =>
+  it.each([...linkCases, ...bareLinkCases])('is found in %s', (marked) =>
     expect(drawn(marked.replace(/[⟦⟧]/g, ''))).toBe(marked.replaceAll('⟦', '<link>').replaceAll('⟧', '</>')),
   );
+  it('has the same top-level domains as on the server', () =>
+    expect(/commonTLDs = .*`([^`]+)`/.exec(serverSource)![1]!.trim().split(/\s+/)).toEqual(commonTLDs));
+  it('gets a scheme', () =>
+    expect(links('a.com ann@www.a.org log.info(x)')).toEqual(['https://a.com', 'mailto:ann@www.a.org']));
   it('ends before the signs of the sentence', () => {
     expect(links('Look (https://a.b/c), https://a.b/d. Or www.a.b!')).toEqual([
       'https://a.b/c',

@@ -12,17 +12,39 @@ export interface Span {
 }
 
 /**
- * spansOf returns the span tree for a text's entities and detected links. A span that extends past its
- * parent is split in two.
+ * spansOf returns the span tree for a text's entities, detected links and @usernames. A span that extends
+ * past its parent is split in two.
  */
 export function spansOf({ text = '', entities = [] }: Text): Span[] {
-  const marks = entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length); // Ignore empty and out-of-range entities.
+  const marks = validSpans(text, entities);
   const taken = marks.filter((p) => ['link', 'mention', 'code', 'pre'].includes(p.type));
   const links = findLinks(text)
     .map(({ from, to, url }): Span => ({ from, to, type: 'link', value: url, parts: [] }))
     .filter((l) => !taken.some((p) => p.from < l.to && l.from < p.to));
-  return nest([...marks, ...links].sort(order), text.length);
+  const usernames = [...text.matchAll(username)]
+    .map((m): Span => ({ from: m.index, to: m.index + m[0].length, type: 'username', parts: [] }))
+    .filter((u) => ![...taken, ...links].some((p) => p.from < u.to && u.from < p.to));
+  return nest([...marks, ...links, ...usernames].sort(order), text.length);
 }
+
+/** Matches the @username of a user or public chat, but not part of an email address or a path. */
+const username = /(?<![\w@/])@[a-z]\w{4,31}(?![\w@]|[./-]\w)/gi;
+
+/** nestEntities is like spansOf, without detected links. */
+export const nestEntities = ({ text = '', entities = [] }: Text) =>
+  nest(validSpans(text, entities).sort(order), text.length);
+
+/** flatten lists the spans of a tree, parents first. */
+export const flatten = (spans: Span[]): Span[] => spans.flatMap((s) => [s, ...flatten(s.parts)]);
+
+/** maskSpoilers returns a text with its spoilers masked, for use without formatting. Offsets stay valid. */
+export const maskSpoilers = ({ text = '', entities = [] }: Text = {}) =>
+  validSpans(text, entities)
+    .filter((s) => s.type === 'spoiler')
+    .reduce((masked, { from, to }) => masked.slice(0, from) + '░'.repeat(to - from) + masked.slice(to), text);
+
+/** isSafeUrl reports whether a link may open `url`. The server accepts the same schemes. */
+export const isSafeUrl = (url: string) => /^(https?:\/\/|mailto:|tel:)./i.test(url) && URL.canParse(url);
 
 /** hostOf returns the host of an HTTP(S) URL. It returns undefined for other schemes, such as javascript:. */
 export const hostOf = (url: string) => (/^https?:\/\//i.test(url) && URL.canParse(url) ? new URL(url).host : undefined);
@@ -41,7 +63,12 @@ const asPart = ({ offset = 0, length = 0, type = '', value }: TextEntity): Span 
   value,
   parts: [],
 });
-const order = (a: Span, b: Span) => a.from - b.from || b.to - a.to;
+const validSpans = (text: string, entities: TextEntity[]) =>
+  entities.map(asPart).filter((p) => p.from < p.to && p.to <= text.length);
+
+/** Spans with the same range nest in this order, innermost first. Other types go inside these. */
+const layers = ['code', 'pre', 'link', 'bold', 'italic', 'strike', 'spoiler', 'quote'];
+const order = (a: Span, b: Span) => a.from - b.from || b.to - a.to || layers.indexOf(b.type) - layers.indexOf(a.type);
 
 /** Maximum nesting depth. Without it, 100 overlapping entities could split into thousands of spans. */
 const deepest = 8;

@@ -27,6 +27,9 @@ const interests = userResource<(GetInterestsResponse & { agreed: boolean }) | un
     there && action.method === 'Interests.Pause' ? { ...there, paused: action.request.paused } : there,
 });
 
+/** isMatching reports whether the user has interests and matching is on. */
+export const isMatching = () => Boolean(interests.value?.tags?.length && !interests.value.paused);
+
 export function Interests() {
   const { tags, paused } = interests.value ?? {};
   return (

@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
-import type { NearbyPerson } from '../api/types.gen.ts';
+import type { NearbyPerson, RecheckNearbyRequest } from '../api/types.gen.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
@@ -14,15 +14,24 @@ import { openPerson } from '../profiles/open.tsx';
 import { nameOf, person } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';
 import { toDeviceDelay } from '../store/time.ts';
-import { find, type NearbyResults } from './results.ts';
+import { activeFilters } from './filters.tsx';
+import { find, without, type NearbyResults } from './results.ts';
 import { nearby } from './state.ts';
 import { strings } from './strings.ts';
 
 /** The polling interval while the tab is visible, in ms. */
 const refreshEvery = 60_000;
+/** How often to check whether a listed user has hidden, in ms. */
+const recheckEvery = 5000;
 
 /** Events that can change which users appear in the list. */
-const changesList = new Set(['PersonBlocked', 'PersonUnblocked', 'PrivacyChanged', 'InterestsChanged']);
+const changesList = new Set([
+  'PersonBlocked',
+  'PersonUnblocked',
+  'PrivacyChanged',
+  'InterestsChanged',
+  'NearbyFiltersChanged',
+]);
 
 export function List() {
   const pages = useSignal(1);
@@ -44,8 +53,8 @@ export function List() {
     return (
       <div class="nothing">
         <Icon name="people" />
-        <h2>{strings.nobody}</h2>
-        <p class="small soft">{strings.nobodySays}</p>
+        <h2>{activeFilters() ? strings.noMatches : strings.nobody}</h2>
+        <p class="small soft">{activeFilters() ? strings.noMatchesSays : strings.nobodySays}</p>
       </div>
     );
   return (
@@ -130,13 +139,20 @@ function useFound(pages: number) {
       return;
     }
     let latest = 0;
+    let listed: RecheckNearbyRequest[] = []; // One request for each page on screen.
     const ask = async () => {
       const turn = ++latest;
       if (document.hidden) {
         found.value = undefined;
         return;
       }
-      const now = await find(pages, (cursor) => call('Nearby.Find', { cursor })).catch((no: ApiError) => no);
+      const fetched: RecheckNearbyRequest[] = [];
+      const now = await find(pages, async (cursor) => {
+        const page = await call('Nearby.Find', { cursor });
+        if (page.people)
+          fetched.push({ user_ids: page.people.map((p) => p.user_id!), recheck_token: page.recheck_token });
+        return page;
+      }).catch((no: ApiError) => no);
       const strangers =
         'code' in now
           ? []
@@ -145,7 +161,18 @@ function useFound(pages: number) {
             );
       await fetchProfiles(strangers); // Load names first, so raw user IDs don't flash on screen.
       for (const id of strangers) met.current.add(id);
-      if (turn === latest) found.value = now;
+      if (turn === latest) [found.value, listed] = [now, fetched];
+    };
+    const recheck = async () => {
+      const shown = found.value;
+      if (document.hidden || !shown || 'code' in shown) return;
+      try {
+        const replies = await Promise.all(listed.map((page) => call('Nearby.Recheck', page)));
+        const gone = replies.flatMap((reply) => reply.gone_user_ids ?? []);
+        if (gone.length && found.value === shown) found.value = without(shown, gone);
+      } catch (no) {
+        if (!(no as ApiError).passing && listed.length) void ask(); // The user's area or duration has changed.
+      }
     };
     const again = () => {
       if (!document.hidden) nearby.refresh(); // No event is sent when the user's own delayed move takes effect.
@@ -155,6 +182,7 @@ function useFound(pages: number) {
       if (!document.hidden) again();
     };
     const timer = setInterval(again, toDeviceDelay(refreshEvery));
+    const recheckTimer = setInterval(() => throttled(recheck), recheckEvery);
     const stop = onEvent((event) => {
       if (changesList.has(event.type)) throttled(ask);
     });
@@ -162,7 +190,9 @@ function useFound(pages: number) {
     void ask();
     return () => {
       latest++;
+      listed = [];
       clearInterval(timer);
+      clearInterval(recheckTimer);
       stop();
       document.removeEventListener('visibilitychange', shownAgain);
     };

@@ -10,6 +10,8 @@ import { openMenu } from '../ui/menu.tsx';
 import { route, toNearby, toSettings } from '../route.ts';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { formatFutureTime, language, formatDuration, t } from '../i18n/all.ts';
+import { tiles } from '../map/tiles.ts';
+import { Filters } from './filters.tsx';
 import { Interests } from './interests.tsx';
 import { List } from './list.tsx';
 import { hide, locationError } from './locate.ts';
@@ -69,6 +71,7 @@ export function Nearby() {
               {locationErrorMessage()}
             </p>
             <PlaceList around={around} shown={Boolean(area)} />
+            <TileNotice />
           </div>
         )}
         {state && !places && (
@@ -79,8 +82,10 @@ export function Nearby() {
             </p>
             <PrivatePlaces />
             <Interests />
+            {area && <Filters />}
             <Encounters />
             {area ? <List /> : <PrivacyFacts />}
+            <TileNotice />
           </div>
         )}
       </section>
@@ -88,6 +93,9 @@ export function Nearby() {
     </div>
   );
 }
+
+const TileNotice = () =>
+  tiles.value ? <p class="note small soft">{strings.tileHost(new URL(tiles.value.tile_url).hostname)}</p> : null;
 
 /** useNow returns the server time and rerenders the component every 15 seconds. */
 function useNow() {

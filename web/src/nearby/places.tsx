@@ -5,8 +5,8 @@ import { signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { call, connected, ApiError } from '../api/socket.ts';
 import type { DiscoverResponse } from '../api/types.gen.ts';
-import { Avatar } from '../ui/avatar.tsx';
-import { formatDistance } from '../ui/map.tsx';
+import { GroupAvatar } from '../ui/avatar.tsx';
+import { formatDistance } from '../map/distance.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { toChat, toTribe } from '../route.ts';
@@ -220,7 +220,7 @@ export const SpotAvatar = ({ of: p, size }: { of: Spot; size: number }) =>
       <Icon name="event" />
     </span>
   ) : (
-    <Avatar id={p.conversation_id!} name={p.name ?? ''} size={size} shape={p.type === 'TRIBE' ? 'tribe' : 'group'} />
+    <GroupAvatar group={p} size={size} />
   );
 
 /** howFar formats the distance to a spot. If only the spot's area is known, it returns an upper bound. */

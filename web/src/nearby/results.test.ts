@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { find } from './results.ts';
+import { find, without } from './results.ts';
 
 const people = (within: Record<string, number>) =>
   Object.entries(within).map(([user_id, within_km]) => ({ user_id, within_km }));
@@ -39,4 +39,9 @@ test('who shares interests keeps the order of the server, and is in no ring', as
     rings: [[2, ['ann']]],
     more: false,
   });
+});
+
+test('removing users also removes their empty distance groups', async () => {
+  const found = { ...(await find(5, ask)), alike: people({ eve: 2 }) };
+  expect(without(found, ['ann', 'bob', 'dan', 'eve'])).toEqual({ alike: [], rings: [[2, ['cat']]], more: false });
 });

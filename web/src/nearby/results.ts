@@ -33,3 +33,12 @@ export async function find(
     more: Boolean(cursor),
   };
 }
+
+/** without removes users from the results, along with any distance group that becomes empty. */
+export const without = ({ alike, rings, more }: NearbyResults, gone: readonly string[]): NearbyResults => ({
+  alike: alike.filter((p) => !gone.includes(p.user_id!)),
+  rings: rings
+    .map(([km, ids]) => [km, ids.filter((id) => !gone.includes(id))] as const)
+    .filter(([, ids]) => ids.length),
+  more,
+});

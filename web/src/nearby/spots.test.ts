@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Viewport } from '../map/view.tsx';
 import { fetchPlaces, distanceKm, fetchListings, layoutPins, parsePoint } from './spots.ts';
 
 const at = (conversation_id: number, latitude: number, longitude: number, members = 1) => ({
@@ -39,9 +40,19 @@ test('a point is read as maps copy it, and half of one is not', () => {
     expect(parsePoint(text), text).toBeUndefined();
 });
 
+/** view is a map that is centered where the equator meets the prime meridian. */
+const view = (perKm: number): Viewport => ({
+  size: [800, 600],
+  perKm,
+  project: ({ latitude = 0, longitude = 0 }) => [
+    Math.round(longitude * 111.2 * perKm),
+    Math.round(-latitude * 111.2 * perKm),
+  ],
+});
+
 test('of two pins on one spot the larger is drawn, none is drawn outside, and a name covers no pin', () => {
   const places = [at(1, 0.01, 0), at(2, 0.0101, 0, 9), at(3, 0.01, 0.006), at(4, 1, 0)];
-  expect(layoutPins(places, {}, 100, [800, 600], []).map((p) => [p.place.conversation_id, p.x, p.y, p.named])).toEqual([
+  expect(layoutPins(places, view(100), []).map((p) => [p.place.conversation_id, p.x, p.y, p.named])).toEqual([
     [2, 0, -112, false],
     [3, 67, -111, true],
   ]);
@@ -56,11 +67,10 @@ test('tribes and events of one area step aside within it', async () => {
   ];
   const { places } = await fetchListings(
     1,
-    () => ({ latitude: 0.001 }),
+    () => ({}),
     async () => ({ found }),
   );
-  const drawn = (perKm: number) =>
-    layoutPins(places, { latitude: 0.001 }, perKm, [800, 600], []).map((p) => [p.place.seq ?? 0, Math.abs(p.y)]);
+  const drawn = (perKm: number) => layoutPins(places, view(perKm), []).map((p) => [p.place.seq ?? 0, Math.abs(p.y)]);
   expect([drawn(20), drawn(5)]).toEqual([
     [
       [0, 0],

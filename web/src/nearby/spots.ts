@@ -2,7 +2,8 @@
 // computed on the client.
 
 import type { AroundPlacesResponse, DiscoveryItem, DiscoverResponse, Place } from '../api/types.gen.ts';
-import { distanceMetres, offset, type Point } from '../ui/geo.ts';
+import type { Viewport } from '../map/view.tsx';
+import { distanceMetres, type Point } from '../ui/geo.ts';
 
 export type { Point };
 
@@ -95,9 +96,6 @@ export function mergeSpots(from: Point, all: readonly Spots[]): Spots {
   return { places, more: all.some((some) => some.more) };
 }
 
-/** offsetKm returns how far `p` lies east and south of `middle`, in km. */
-export const offsetKm = (middle: Point, p: Point) => offset(middle, p).map((m) => m / 1000) as [x: number, y: number];
-
 export const distanceKm = (from: Point, to: Point) => distanceMetres(from, to) / 1000;
 
 /**
@@ -144,18 +142,15 @@ const aside = [0, 1, -1, 2, -2]
 
 /**
  * layoutPins positions pins without overlap, and omits any that don't fit. Exact points take priority,
- * then places with more members. A pin for an area may shift within that area. Pins and labels avoid
- * `corners`, and labels also avoid `caption`.
+ * then places with more members. A pin for an area may shift within that area. Labels also avoid
+ * `covered`.
  */
 export function layoutPins(
   places: readonly Spot[],
-  middle: Point,
-  perKm: number,
-  [width, height]: readonly [number, number],
-  corners: readonly Box[],
-  caption?: Box,
+  { size: [width, height], perKm, project }: Viewport,
+  covered: readonly Box[],
 ): Pin[] {
-  const taken = [...corners];
+  const taken: Box[] = [];
   const apart = (a: Box, b: Box) => a[2] <= b[0] || b[2] <= a[0] || a[3] <= b[1] || b[3] <= a[1];
   const take = (b: Box) =>
     b[0] > -width / 2 &&
@@ -168,13 +163,13 @@ export function layoutPins(
   const shown = [...places]
     .sort((a, b) => (a.within ?? 0) - (b.within ?? 0) || (b.members ?? 0) - (a.members ?? 0))
     .flatMap((place) => {
-      const [x, y] = offsetKm(middle, place).map((far) => Math.round(far * perKm)) as [number, number];
+      const [x, y] = project(place);
       const free = aside.find(
         ([dx, dy]) =>
           Math.hypot(dx, dy) <= (place.within ?? 0) * perKm && take([x + dx - r, y + dy - r, x + dx + r, y + dy + r]),
       );
       return free ? [{ place, x: x + free[0], y: y + free[1] }] : [];
     });
-  if (caption) taken.push(caption);
+  taken.push(...covered);
   return shown.map((pin) => ({ ...pin, named: take([pin.x + r, pin.y - r, pin.x + r + size.name, pin.y + r]) }));
 }

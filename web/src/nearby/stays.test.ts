@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import areas from '../../../geo/testdata/areas.tsv?raw';
 import vectors from '../../../geo/testdata/stays.tsv?raw';
-import { outlines } from './outlines.ts';
+import { centerOf, outlineOf } from './outlines.ts';
+import { distanceKm } from './spots.ts';
 import { cellFor, isPrivate, type Fix, type Stays } from './stays.ts';
 
 const rows = (text: string) =>
@@ -40,9 +41,9 @@ test.each(rows(areas))('a first fix is in the cell that the server computes: %s'
 
 test.each(rows(areas))('an area is drawn around the middle, in its true size: %s', (_, _lat, _lng, _cell, area) => {
   const [least, most] = { 5: [5, 11], 7: [1, 1.6], 8: [0.35, 0.6] }[area[1]!]!;
-  for (const [x, y] of outlines(area).own) {
-    expect(Math.hypot(x, y)).toBeGreaterThan(least!);
-    expect(Math.hypot(x, y)).toBeLessThan(most!);
+  for (const corner of outlineOf(area)) {
+    expect(distanceKm(centerOf(area), corner)).toBeGreaterThan(least!);
+    expect(distanceKm(centerOf(area), corner)).toBeLessThan(most!);
   }
 });
 

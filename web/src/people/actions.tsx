@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
-import { isAssistant, type Dialog } from '../store/dialog.ts';
+import { isAssistant } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
@@ -83,15 +83,6 @@ export function confirmBlock(id: string) {
   );
 }
 export const unblock = (id: string) => turn(id, false);
-
-/** confirmClear deletes a direct chat's messages for both users after confirmation. */
-export const confirmClear = ({ conversation_id = 0, peer = '' }: Dialog) =>
-  confirm(
-    strings.clearAsk(nameOf(person(peer))),
-    strings.clearMeans,
-    t.delete,
-    () => void enqueue('Directs.Clear', { conversation_id }),
-  );
 
 function turn(user_id: string, blocked: boolean) {
   updatePeople([{ user_id, blocked }]);

@@ -1,42 +1,70 @@
 // The setting for how friend requests are accepted: automatically, by approval, or by answering questions.
 
 import { useSignal } from '@preact/signals';
+import { useRef } from 'preact/hooks';
+import type { ApiError } from '../api/socket.ts';
 import type { FriendQuestion } from '../api/types.gen.ts';
+import { openFilePicker } from '../files/picker.ts';
+import { enqueueWithFiles, type AddFile } from '../files/send.ts';
+import { lastError } from '../store/outbox.ts';
+import { Icon } from '../ui/icons.tsx';
 import { Radio } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
 import { friendPolicy, friendPolicyOf, friendPolicies, type FriendPolicy } from './friends.ts';
+import { QuestionImage } from './question-image.tsx';
 import { strings } from './strings.ts';
 
 /** The server's limits on the number of questions and on the length of each question or answer. */
 const most = 3;
 const longest = 100;
 
+/** A Draft is a question being edited. `file` is an image that has not been uploaded yet. */
+type Draft = FriendQuestion & { file?: File };
+
 export function FriendPolicySheet() {
   const chosen = useSignal<FriendPolicy>(friendPolicyOf(friendPolicy.value ?? {}));
-  const questions = useSignal<readonly FriendQuestion[]>(
-    (friendPolicy.value?.questions ?? []).map((question) => ({ question })),
+  const questions = useSignal<readonly Draft[]>(
+    (friendPolicy.value?.questions ?? []).map((question, i) => ({ question, image: friendPolicy.value!.images?.[i] })),
   );
+  const [busy, error] = [useSignal(false), useSignal('')];
+  const form = useRef<HTMLFormElement>(null);
   const answered = chosen.value === 'ANSWER';
   const asks = answered || chosen.value === 'REVIEW';
   const written = questions.value.filter((q) => q.question?.trim());
   const whole = !asks || (written.length > 0 && (!answered || written.every((q) => q.answer?.trim())));
-  const write = (i: number, what: FriendQuestion) => {
+  const write = (i: number, what: Draft) => {
+    error.value = '';
     questions.value = Array.from({ length: Math.max(questions.value.length, i + 1) }, (_, n) =>
       n === i ? { ...questions.value[n], ...what } : (questions.value[n] ?? {}),
     );
   };
-  const keep = (e: Event) => {
+  const keep = async (e: Event) => {
     e.preventDefault();
-    closeSheet();
-    const sent = asks
-      ? written.map((q) => ({ question: q.question!.trim(), ...(answered && { answer: q.answer!.trim() }) }))
-      : [];
-    friendPolicy.does('Friends.SetRules', { rule: chosen.value, questions: sent }).catch(() => {}); // The outbox reports the error.
+    const sent = asks ? written : [];
+    const request = (add?: AddFile) => ({
+      rule: chosen.value,
+      questions: sent.map(({ question, answer, image, file }) => ({
+        question: question!.trim(),
+        ...(answered && { answer: answer!.trim() }),
+        image: file ? add!(file, file.name, 'image').ref : image,
+      })),
+    });
+    const saved = sent.some((q) => q.file)
+      ? enqueueWithFiles('Friends.SetRules', request)
+      : friendPolicy.does('Friends.SetRules', request());
+    if (!sent.some((q) => q.file || q.image)) closeSheet(); // The server can reject an image, so that form stays open.
+    [busy.value, error.value] = [true, ''];
+    try {
+      await saved;
+      if (form.current) closeSheet();
+    } catch (no) {
+      if (form.current) [busy.value, error.value, lastError.value] = [false, (no as ApiError).message, ''];
+    }
   };
   return (
     <Sheet title={strings.befriend}>
-      <form class="form scroll" onSubmit={keep}>
+      <form class="form scroll" ref={form} onSubmit={(e) => void keep(e)}>
         <ul class="rows">
           {friendPolicies.map((w) => (
             <Radio
@@ -66,16 +94,39 @@ export function FriendPolicySheet() {
                   write={(answer) => write(i, { answer })}
                 />
               )}
+              {questions.value[i]?.question?.trim() && (
+                <ImageField draft={questions.value[i]} write={(what) => write(i, what)} />
+              )}
             </fieldset>
           ))}
         {answered && <p class="small soft">{strings.answersKept}</p>}
+        {error.value && (
+          <p class="small wrong" role="alert">
+            {error.value}
+          </p>
+        )}
         <footer class="ends">
-          <button class="button main" disabled={!whole}>
+          <button class="button main" disabled={!whole || busy.value}>
             {t.save}
           </button>
         </footer>
       </form>
     </Sheet>
+  );
+}
+
+function ImageField({ draft: { image, file }, write }: { draft: Draft; write: (what: Draft) => void }) {
+  const has = Boolean(image || file);
+  const toggle = () =>
+    has ? write({ image: undefined, file: undefined }) : openFilePicker('image/*', false, ([file]) => write({ file }));
+  return (
+    <>
+      <QuestionImage place={{ ref: image }} file={file} />
+      <button type="button" class="button little" onClick={toggle}>
+        <Icon name={has ? 'bin' : 'photo'} small />
+        {has ? strings.removeImage : strings.addImage}
+      </button>
+    </>
   );
 }
 

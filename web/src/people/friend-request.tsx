@@ -8,6 +8,7 @@ import { nameOf, person } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
 import { friendPolicyOf } from './friends.ts';
 import { pendingFriends } from './pending-friends.ts';
+import { QuestionImage } from './question-image.tsx';
 import { strings } from './strings.ts';
 
 /** The server's length limit for the introduction and for each answer. */
@@ -59,7 +60,7 @@ export const friendRequestSheet = (id: string) => () => {
   };
   return (
     <Sheet title={strings.askFriend}>
-      <form class="form" onSubmit={(e) => void ask(e)}>
+      <form class="form scroll" onSubmit={(e) => void ask(e)}>
         <p class="soft">
           {way === 'NEVER'
             ? strings.noNewFriends(name)
@@ -70,11 +71,13 @@ export const friendRequestSheet = (id: string) => () => {
         {questions.map((q, i) => (
           <label key={q} class="asked">
             <b dir="auto">{q}</b>
+            <QuestionImage place={{ ref: rules.value!.images?.[i], user_id: id }} />
             <span class="field">
               <input
                 dir="auto"
                 autocomplete="off"
                 maxLength={longest}
+                placeholder={strings.yourAnswer}
                 value={answers.value[i] ?? ''}
                 onInput={(e) => answer(i, e.currentTarget.value)}
               />

@@ -44,7 +44,11 @@ export const friendPolicy = userResource<FriendRulesResponse | undefined>({
   events: ['FriendRulesChanged'],
   after: (there, { method, request }) =>
     method === 'Friends.SetRules'
-      ? { rule: request.rule, questions: request.questions?.map((q) => q.question!) }
+      ? {
+          rule: request.rule,
+          questions: request.questions?.map((q) => q.question!),
+          images: request.questions?.map((q) => q.image ?? ''),
+        }
       : there,
   ask: (call) => call('Friends.Rules', { user_id: me.value }),
 });

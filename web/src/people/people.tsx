@@ -20,6 +20,8 @@ import { navigate, route, toPerson, toSettings } from '../route.ts';
 import { me, nameOf, person, type Person } from '../store/state.ts';
 import { language, formatNumber, t } from '../i18n/all.ts';
 import { hasAll, wordsOf } from '../i18n/search.ts';
+import { Activity } from './activity.tsx';
+import { unreadPersonNotices } from './notices.ts';
 import { contacts, newcomers } from './contacts.ts';
 import { FollowRequests } from './followers.tsx';
 import { followRequests } from './follows.ts';
@@ -33,6 +35,7 @@ const kinds = {
   all: () => true,
   friends: (p: Person) => Boolean(p.friend),
   contacts: (p: Person) => Boolean(p.contact_name),
+  activity: () => false, // This tab lists notices instead.
 };
 type Kind = keyof typeof kinds;
 
@@ -83,6 +86,9 @@ function List({ who }: { who: string }) {
   useEffect(() => void loadAcquaintances(), []);
   const requests = incomingFriendRequests();
   const asked = useSignal(false);
+  useEffect(() => {
+    if (route.value.at === 'people' && route.value.activity) [kind.value, asked.value] = ['activity', false];
+  }, [route.value]);
   const toFollow = followRequests.value.length;
   const inRequests = asked.value && requests.length + toFollow > 0;
   const words = wordsOf(sought.value);
@@ -148,7 +154,7 @@ function List({ who }: { who: string }) {
         </label>
       </div>
       {!inRequests && (
-        <div class="tabs" role="group" aria-label={strings.whichPeople}>
+        <div class="tabs people-tabs" role="group" aria-label={strings.whichPeople}>
           {(Object.keys(kinds) as Kind[]).map((k) => (
             <button
               key={k}
@@ -158,6 +164,9 @@ function List({ who }: { who: string }) {
               }}
             >
               {strings.peopleKinds[k]}
+              {k === 'activity' && unreadPersonNotices.value > 0 && (
+                <span class="badge">{formatNumber(unreadPersonNotices.value)}</span>
+              )}
             </button>
           ))}
         </div>
@@ -203,6 +212,8 @@ function List({ who }: { who: string }) {
             </li>
           )}
         </ul>
+      ) : kind.value === 'activity' ? (
+        <Activity matches={(id) => hasAll(nameOf(person(id)), words)} />
       ) : (
         <div class="nothing grow">
           <Icon name="people" />
@@ -210,6 +221,9 @@ function List({ who }: { who: string }) {
           <button class="button main" onClick={find}>
             {strings.findSomebody}
           </button>
+          <a class="button" href={toSettings('invite')}>
+            {t.settingsPages.invite}
+          </a>
         </div>
       )}
     </section>

@@ -2,6 +2,7 @@
 
 import { assistants } from '../assistant/catalog.ts';
 import { session } from '../api/session.ts';
+import { PreviewSetting } from '../cards/preview-setting.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet } from '../ui/sheet.tsx';
@@ -88,6 +89,7 @@ export function Privacy() {
       <FrequentSetting />
       <h2>{strings.beyond}</h2>
       <Rows>
+        <PreviewSetting />
         <li>
           <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
             <RowLabel name={strings.processors} hint={strings.processorsWhat} />

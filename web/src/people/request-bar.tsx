@@ -31,9 +31,9 @@ export function RequestBar({ dialog: d }: { dialog: Dialog }) {
           )}
           <button
             class="button bad"
-            onClick={() => confirm(strings.deleteChat, strings.deleteChatSays, t.delete, () => decline(d))}
+            onClick={() => confirm(t.deleteChat, strings.deleteChatSays, t.delete, () => decline(d))}
           >
-            {strings.deleteChat}
+            {t.deleteChat}
           </button>
         </span>
       </div>
@@ -55,6 +55,19 @@ export function RequestBar({ dialog: d }: { dialog: Dialog }) {
           {t.block}
         </button>
       </span>
+    </div>
+  );
+}
+
+/** SentRequestNotice tells the sender of a message request how many more messages they can send. */
+export function SentRequestNotice({ left }: { left: number }) {
+  return (
+    <div class="side-note" role="status">
+      <p>
+        <b>{strings.messageRequest}</b>
+        <br />
+        <span class="soft">{left ? strings.requestMessagesLeft(left) : strings.requestLimitReached}</span>
+      </p>
     </div>
   );
 }

@@ -11,6 +11,7 @@ import { enqueue } from '../store/outbox.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatTime, formatDateTime, t } from '../i18n/all.ts';
 import { Accessories } from './accessories.tsx';
+import { networkLabel } from './network.ts';
 import { signOut } from './storage.tsx';
 
 /** devices lists this device first, then the rest by most recent connection. It is undefined until loaded. */
@@ -106,7 +107,7 @@ function Device({ device: d, out }: { device: DeviceItem; out: () => void }) {
         </b>
         <br />
         <span class="small soft">
-          {[d.app, d.city].map((part) => part && `${part} · `)}
+          {[d.app, d.city, networkLabel(d)].map((part) => part && `${part} · `)}
           {at && <time>{t.connected(`${formatDateTime(at)}–${formatTime(at + hour)}`)}</time>}
         </span>
       </span>

@@ -14,6 +14,7 @@ import { t } from '../i18n/all.ts';
 import { normalizeGender, genderOf, genderSuggestions } from './gender.ts';
 import { AvatarPicker } from './avatar-picker.tsx';
 import { updateProfile } from './update.ts';
+import { ShareLinkRow } from '../start/share-link.tsx';
 import { Username } from './username.tsx';
 
 async function setStatus(status: string) {
@@ -73,6 +74,9 @@ export function Profile() {
       </Rows>
       <h2>{t.username}</h2>
       <Username />
+      <Rows>
+        <ShareLinkRow />
+      </Rows>
       <OwnPage />
     </>
   );

@@ -34,6 +34,7 @@ const ProfilePreview = () => <Lazy load={privacy} what="ProfilePreview" />;
 const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
+const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} what="InviteFriends" />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
 /** Settings pages in menu order. The profile has its own row above the menu. */
@@ -52,6 +53,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   },
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
+  invite: { icon: 'share', page: InviteFriends },
   terms: { icon: 'lock', page: Terms },
 };
 type Name = keyof typeof pages;

@@ -1,16 +1,16 @@
 // The keyboard shortcut reference.
 
+import type { Format } from '../messages/format-commands.ts';
+import { formatKeys, isMac } from '../messages/text-tools.tsx';
 import { Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
 import './shortcuts.css';
 
-const mac = /Mac|iPhone|iPad/.test(navigator.userAgent);
-
 const keys: Record<keyof typeof t.shortcuts, string[][]> = {
-  search: [[mac ? '⌘' : 'Ctrl', 'K']],
+  search: [[isMac ? '⌘' : 'Ctrl', 'K']],
   nextChat: [
-    [mac ? '⌥' : 'Alt', '↓'],
-    [mac ? '⌥' : 'Alt', '↑'],
+    [isMac ? '⌥' : 'Alt', '↓'],
+    [isMac ? '⌥' : 'Alt', '↑'],
   ],
   back: [['Esc']],
   move: [['↑'], ['↓']],
@@ -34,6 +34,16 @@ export const Shortcuts = () => (
             ))}
           </span>
         ))}
+      </li>
+    ))}
+    {Object.entries(formatKeys).map(([format, key]) => (
+      <li key={format}>
+        <span class="grow">{t.formats[format as Format]}</span>
+        <span>
+          {[isMac ? '⌘' : 'Ctrl', ...key.split('+')].map((k) => (
+            <kbd key={k}>{k}</kbd>
+          ))}
+        </span>
       </li>
     ))}
   </ul>

@@ -5,6 +5,7 @@ import { computed, effect, signal, untracked } from '@preact/signals';
 import { call, connected, ApiError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { GetPushResponse, PushSettings } from '../api/types.gen.ts';
+import { personNotices } from '../people/notices.ts';
 import { route } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
 import { userResource } from '../store/resource.ts';
@@ -120,6 +121,7 @@ const active = computed(() => pushEnabled.value && permission.value === 'granted
 /** isRead reports whether the user has seen the subject of a notification. */
 function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
   const at = route.peek();
+  if (tag.startsWith('p:')) return false; // See the effect on personNotices.
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // Reminders refer to already read messages, so ignore the read marker.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
   if (!post) return seq <= (dialog(conversation_id)?.state?.read ?? -1);
@@ -148,6 +150,12 @@ effect(() => {
     void [readMarks.value, route.value];
     void close(isRead);
   }
+});
+
+effect(() => {
+  const notices = personNotices.value;
+  if (active.value && notices && connected.peek())
+    void close(({ tag, seq }) => tag.startsWith('p:') && !notices.some((n) => n.unread && n.seq === seq));
 });
 
 let spoken = language.peek();

@@ -1,14 +1,15 @@
 // Per-chat notification settings.
 
-import { forever, mute } from '../dialogs/menu.ts';
+import { mute, muteChoices, mutedUntilLabel, muteFor } from '../dialogs/menu.ts';
 import { Lazy } from '../ui/lazy.tsx';
-import { Switch } from '../ui/rows.tsx';
+import { Select, Switch } from '../ui/rows.tsx';
 import { isMuted, type Dialog } from '../store/dialog.ts';
 import { t } from '../i18n/all.ts';
 
 export const MuteSettings = ({ dialog: d }: { dialog: Dialog }) => (
   <>
-    <Switch name={t.notifications} on={!isMuted(d)} set={(on) => mute(d, on ? 0 : forever)} />
+    <Switch name={t.notifications} on={!isMuted(d)} set={(on) => (on ? mute(d, 0) : muteFor(d, Infinity))} />
+    {isMuted(d) && <MuteDuration dialog={d} />}
     {d.info?.large && !isMuted(d) && (
       <Lazy
         load={() => import('./notify-all.tsx')}
@@ -19,3 +20,16 @@ export const MuteSettings = ({ dialog: d }: { dialog: Dialog }) => (
     )}
   </>
 );
+
+function MuteDuration({ dialog: d }: { dialog: Dialog }) {
+  const until = mutedUntilLabel(d);
+  const current = until ? [[0, until] as const] : [];
+  return (
+    <Select
+      name={t.mute}
+      now={until ? 0 : Infinity}
+      among={[...current, ...muteChoices()]}
+      set={(seconds) => muteFor(d, seconds)}
+    />
+  );
+}

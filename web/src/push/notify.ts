@@ -43,15 +43,17 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
     tag,
     body,
     data: push,
-    icon: '/art/kith.svg',
+    icon: '/art/icon-192.png',
     renotify,
     silent,
   } as NotificationOptions);
 }
 
 /** routeOf returns the route to open when a notification is clicked. */
-function routeOf({ conversation_id, seq, post, tag }: PushPayload) {
+function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
   if (tag === 'i') return '#/';
+  if (tag.startsWith('p:'))
+    return user_id && tag !== 'p:follow-request' ? `#/people/${encodeURIComponent(user_id)}` : '#/people-activity';
   if (tag === 's:sign-in') return '#/settings/devices';
   if (tag === 's:export' || tag === 's:download') return '#/settings/terms';
   if (tag.startsWith('s:')) return '#/settings/security';

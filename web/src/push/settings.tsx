@@ -2,7 +2,7 @@
 
 import { batch, useSignal } from '@preact/signals';
 import { connected, ApiError } from '../api/socket.ts';
-import type { ConversationType, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
+import type { ConversationType, PersonNoticeKind, PushSettings, PushSettingsPreview } from '../api/types.gen.ts';
 import { Icon, Logo } from '../ui/icons.tsx';
 import { Select, Radio, Rows, Switch } from '../ui/rows.tsx';
 import { consents } from '../legal/consents.tsx';
@@ -44,6 +44,8 @@ export function Notifications() {
           </Rows>
           <h2>{strings.ofWhat}</h2>
           <Types settings={settings} />
+          <h2>{t.people}</h2>
+          <PeopleSwitches settings={settings} />
           <h2>{strings.whatIsShown}</h2>
           <Rows>
             {(Object.keys(strings.previews) as PushSettingsPreview[]).map((preview) => (
@@ -146,6 +148,29 @@ function Types({ settings: { muted_types: muted = [], mute_mentions } }: { setti
     </>
   );
 }
+
+/** The kinds of notices that each switch controls. */
+const peopleKinds: Record<keyof typeof strings.people, PersonNoticeKind[]> = {
+  requests: ['FRIEND_REQUEST'],
+  friends: ['FRIEND_ACCEPTED', 'NEW_FRIEND'],
+  followers: ['NEW_FOLLOWER', 'FOLLOW_REQUEST'],
+  contacts: ['CONTACT_JOINED'],
+};
+
+const PeopleSwitches = ({ settings: { muted_people: muted = [] } }: { settings: PushSettings }) => (
+  <Rows>
+    {Object.entries(peopleKinds).map(([key, kinds]) => (
+      <Switch
+        key={key}
+        name={strings.people[key as keyof typeof peopleKinds]}
+        on={kinds.some((kind) => !muted.includes(kind))}
+        set={(on) =>
+          changePushSettings({ muted_people: [...muted.filter((kind) => !kinds.includes(kind)), ...(on ? [] : kinds)] })
+        }
+      />
+    ))}
+  </Rows>
+);
 
 /** Default quiet hours, in minutes after midnight. */
 const night = { quiet_from: 22 * 60, quiet_until: 7 * 60 };

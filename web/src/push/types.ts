@@ -5,6 +5,7 @@ export interface PushPayload {
   conversation_id: number;
   seq?: number;
   post?: number;
+  user_id?: string;
   title?: string;
   body?: string;
   badge?: number;

@@ -6,6 +6,9 @@ import { call, type ApiError } from '../api/socket.ts';
 import { Avatar, hue, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, openSheet } from '../ui/sheet.tsx';
+import { asText, applyInput, type RichText } from '../messages/entities.ts';
+import { parseMarkdown } from '../messages/markdown.ts';
+import { useTextTools } from '../messages/text-tools.tsx';
 import { MessageText } from '../messages/message-text.tsx';
 import { hasInteracted } from '../ui/clickjacking.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
@@ -235,7 +238,11 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
 
 /** RoomComposer restores the text if sending fails, because room messages are not retried. */
 function RoomComposer({ visit }: { visit: RoomSession }) {
-  const text = useSignal('');
+  const draft = useSignal<RichText>({ text: '' });
+  const field = useRef<HTMLTextAreaElement>(null);
+  const tools = useTextTools(field, draft.value, (next) => {
+    draft.value = next;
+  });
   const { conversation_id, about, inside } = visit;
   const { status, until, room } = about.value!;
   useEffect(() => {
@@ -262,18 +269,20 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
         {strings.allMuted}
       </p>
     );
-  const ready = inside.value && text.value.trim();
+  const ready = inside.value && draft.value.text.trim();
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
-    text.value = '';
-    call('Rooms.Send', { conversation_id, content: { text: { text: ready } } }).catch((no: ApiError) => {
+    const text = asText(parseMarkdown(draft.value));
+    draft.value = { text: '' };
+    call('Rooms.Send', { conversation_id, content: { text } }).catch((no: ApiError) => {
       lastError.value = no.code === 'lost' ? t.offline : no.message;
-      text.value = `${ready} ${text.value}`.trim();
+      draft.value = { text: `${ready} ${draft.value.text}`.trim() };
     });
   };
   return (
     <form class="composer" onSubmit={submit}>
+      {tools.view}
       <textarea
         class="text"
         id="write"
@@ -281,11 +290,14 @@ function RoomComposer({ visit }: { visit: RoomSession }) {
         dir="auto"
         placeholder={t.message}
         aria-label={t.message}
-        value={text.value}
+        aria-activedescendant={tools.active}
+        ref={field}
+        value={draft.value.text}
         onInput={(e) => {
-          text.value = e.currentTarget.value;
+          draft.value = applyInput(draft.value, e.currentTarget.value, e.currentTarget.selectionStart);
         }}
         onKeyDown={(e) => {
+          if (tools.keys(e)) return;
           if (e.key === 'Enter' && !e.shiftKey && !matchMedia('(pointer: coarse)').matches) submit(e);
         }}
       />

@@ -1,14 +1,14 @@
 // Pure functions for invalidating and highlighting message search results.
 
 import type { FoundMessage } from '../api/types.gen.ts';
+import { hides } from '../store/log.ts';
 import type { SyncEvent } from '../store/sync.ts';
 
 export const keyOf = (hit: FoundMessage) => `${hit.conversation_id} ${hit.seq} ${hit.comment ?? 0}`;
 
 /** removes reports whether an event deletes a search result. Deleting a post also deletes its comments. */
 export function removes(event: SyncEvent, { conversation_id, seq = 0 }: FoundMessage): boolean {
-  if (event.type === 'MessagesHidden')
-    return event.body.conversation_id === conversation_id && Boolean(event.body.seqs?.includes(seq));
+  if (event.type === 'MessagesHidden') return event.body.conversation_id === conversation_id && hides(event.body, seq);
   if (event.type === 'DialogLeft') return event.body.conversation_id === conversation_id;
   if (event.conversation !== conversation_id) return false;
   if (event.type === 'MessagesExpired') return seq >= (event.body.from ?? 0) && seq <= (event.body.through ?? 0);

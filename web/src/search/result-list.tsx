@@ -6,18 +6,20 @@ import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage } from '../api/types.gen.ts';
 import { directWith } from '../dialogs/direct.ts';
 import { authorOf, titleOf } from '../dialogs/list.tsx';
-import { ChatAvatar, Avatar, PersonAvatar } from '../ui/avatar.tsx';
+import { ChatAvatar, GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { Skeleton } from '../ui/skeleton.tsx';
 import { Origin } from '../messages/origin.tsx';
+import { PublicChatRow, usePublicSuggestions } from '../public/search.tsx';
+import { strings as ofPublic } from '../public/strings.ts';
 import { route, toChat, toComment, toPerson, toTribe } from '../route.ts';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import { dialog, me, nameOf, person } from '../store/state.ts';
 import { formatShortDate, formatDateTime, t } from '../i18n/all.ts';
 import { TribeResultAvatar } from './avatar.tsx';
 import { keyOf, splitHighlights } from './hits.ts';
-import { filters, searchText } from './state.ts';
+import { filtered, filters, searchText } from './state.ts';
 import { retrySearch, busy, isSearchable, loadMore, recheck, results } from './results.ts';
 import { strings } from './strings.ts';
 
@@ -35,7 +37,12 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
   } = results.value ?? {};
   const others = people.filter((id) => id !== me.value && !above.some((d) => d.peer === id));
   const places = conversations.filter((c) => !above.some((d) => d.conversation_id === c.conversation_id));
-  const n = above.length + others.length + places.length + hits.length;
+  const suggested = usePublicSuggestions(filtered.value ? '' : searchText.value);
+  const listed = new Set([...above, ...places].map((c) => c.conversation_id));
+  const publicChats = suggested.chats.filter(
+    ({ conversation_id: id }) => !listed.has(id) && !dialog(id!)?.settings?.hidden,
+  );
+  const n = above.length + others.length + places.length + publicChats.length + hits.length;
   const done = Boolean(results.value) && !busy.value && !refused;
   usePlace();
   useRecheck();
@@ -51,6 +58,10 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
       {places.map((c) => (
         <ConversationResult key={c.conversation_id} found={c} />
       ))}
+      {publicChats.length > 0 && <SectionHeading name={ofPublic.title} />}
+      {publicChats.map((chat) => (
+        <PublicChatRow key={chat.conversation_id} chat={chat} />
+      ))}
       {hits.length > 0 && <SectionHeading name={t.messages} />}
       {hits.length > 0 && fuzzy && <Note icon="search" says={strings.forgiven} />}
       {unindexed ? <Note icon="clock" says={strings.unindexed(unindexed)} retry={retrySearch} /> : null}
@@ -58,7 +69,7 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
         <Hit key={keyOf(hit)} hit={hit} />
       ))}
       {refused && <Note icon="warn" says={`${strings.failed} ${refused}`} retry={cursor ? loadMore : retrySearch} />}
-      {done && !n && !cursor && <NoResults title={t.nothingFound} says={strings.tryOther} />}
+      {done && !n && !cursor && !suggested.loading && <NoResults title={t.nothingFound} says={strings.tryOther} />}
       {done && !cursor && older_comments && <Note icon="search" says={strings.olderComments} />}
       {done && cursor && <LoadMore key={cursor} />}
       {busy.value && (cursor || !n) && <Skeleton />}
@@ -177,7 +188,7 @@ function PersonResult({ id }: { id: string }) {
 }
 
 function ConversationResult({
-  found: { conversation_id = 0, type, name = '', members = 0 },
+  found: { conversation_id = 0, type, name = '', photo, members = 0 },
 }: {
   found: FoundConversation;
 }) {
@@ -194,7 +205,7 @@ function ConversationResult({
         {tribe ? (
           <TribeResultAvatar id={conversation_id} name={name} />
         ) : (
-          <Avatar id={conversation_id} name={name} shape="group" />
+          <GroupAvatar group={{ conversation_id, name, photo }} />
         )}
         <span class="two">
           <span>

@@ -3,22 +3,45 @@
 
 import type { DialogItem, DialogState, Event, MessageSent, Role } from '../api/types.gen.ts';
 import { beginsAfter, isMessage, type Log, type Message } from './log.ts';
+import { serverNow } from './time.ts';
 
-export type Dialog = DialogItem & { untold?: number }; // `untold` is a read marker not yet sent to the server.
+export type Dialog = DialogItem & {
+  untold?: number; // A read marker not yet sent to the server.
+  visitor?: boolean; // The user is reading a public chat without having joined it.
+};
 
 /** rank orders the built-in roles. A higher rank includes the permissions of the lower ones. */
 export const rank: Record<Role, number> = { ROLE_UNSPECIFIED: 0, MEMBER: 1, ADMIN: 2, OWNER: 3 };
 
-/** mentions reports whether a message mentions a user. */
-export const mentions = (message: MessageSent, user: string) =>
-  Boolean(message.content?.text?.entities?.some((e) => e.type === 'mention' && e.value === user));
+/** mentions reports whether a message mentions a user, by name or, in a group, with @all. */
+const mentions = ({ content, forwarded }: MessageSent, user: string, group: boolean) =>
+  !forwarded &&
+  content?.text?.entities?.some(
+    (e) => (e.type === 'mention' && e.value === user) || (group && e.type === 'mention_all'),
+  );
 
 /** applyEvent returns the dialog after a log event. Events that were already applied are ignored. */
 export function applyEvent(dialog: Dialog, event: Event, me: string): Dialog {
   const state = dialog.state ?? {};
   if ((event.seq ?? 0) <= (state.head ?? 0)) return dialog;
-  return { ...dialog, state: { ...counted(state, event, me, dialog.info?.type === 'GROUP'), head: event.seq } };
+  return {
+    ...dialog,
+    state: {
+      ...counted(state, event, me, dialog.info?.type === 'GROUP'),
+      ...(event.type === 'MessageSent' && {
+        deleted: false,
+        ...(event.by === me && limitsAfterSend(dialog, event.at!)),
+      }),
+      head: event.seq,
+    },
+  };
 }
+
+/** limitsAfterSend returns the slow mode and message request limits after the user sends a message. */
+const limitsAfterSend = ({ info, state }: Dialog, at: number): DialogState => ({
+  slow_mode_until: info?.slow_mode_seconds && at + info.slow_mode_seconds * 1000,
+  request_messages_left: state?.request_messages_left && state.request_messages_left - 1,
+});
 
 function counted(state: DialogState, event: Event, me: string, group: boolean): DialogState {
   const last = state.last as Message | undefined;
@@ -32,7 +55,7 @@ function counted(state: DialogState, event: Event, me: string, group: boolean): 
         unread: (state.unread ?? 0) + 1,
         mentions:
           (state.mentions ?? 0) +
-          (mentions(event.body, me) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0),
+          (mentions(event.body, me, group) || (group && event.body.replied_by === me && !event.body.generated) ? 1 : 0),
       };
     case 'MessageEdited':
       return last?.seq === event.body.seq && event.body.message
@@ -77,9 +100,9 @@ export const folderOf = (d: Dialog): Folder =>
             ? 'archive'
             : 'chats';
 
-/** dialogsIn returns a folder's dialogs, pinned first and then by latest message. */
+/** dialogsIn returns a folder's dialogs, pinned first and then by latest message. It omits deleted chats. */
 export const dialogsIn = (dialogs: Iterable<Dialog>, where: Folder): Dialog[] =>
-  [...dialogs].filter((d) => folderOf(d) === where).sort(compareDialogs);
+  [...dialogs].filter((d) => folderOf(d) === where && !d.state?.deleted).sort(compareDialogs);
 
 export function compareDialogs(a: Dialog, b: Dialog): number {
   const place = (d: Dialog) => d.settings?.pinned || Infinity;
@@ -98,10 +121,10 @@ export const hasPosts = (dialog?: Dialog) => dialog?.info?.type === 'CHANNEL' ||
 /** isAssistant reports whether a user ID belongs to an AI assistant. The prefix is reserved. */
 export const isAssistant = (id = '') => id.startsWith('assistant~');
 
-export const isMuted = (dialog: Dialog, now = Date.now()) => (dialog.settings?.muted_until ?? 0) > now;
+export const isMuted = (dialog: Dialog, now = serverNow()) => (dialog.settings?.muted_until ?? 0) > now;
 
 /** moderates reports whether the user has a moderation right, through admin rank or a custom role. */
-export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS') =>
+export const moderates = ({ info }: Dialog, right: 'DELETE_MESSAGES' | 'BAN' | 'CHANGE_SETTINGS' | 'MENTION_ALL') =>
   info?.custom_rights
     ? Boolean(info.custom_rights.rights?.includes(right))
     : rank[info?.role ?? 'MEMBER'] >= rank.ADMIN;

@@ -103,6 +103,10 @@ export function find(log: Log | undefined, seq: number): Message | undefined {
 /** without returns the log with the given messages and their quotes removed. */
 export const without = (log: Log, seqs: readonly number[]): Log => dropping(log, (seq) => seqs.includes(seq));
 
+/** hides reports whether a MessagesHidden event covers a message. */
+export const hides = ({ seqs = [], through = 0 }: Events['MessagesHidden'], seq: number) =>
+  seq <= through || seqs.includes(seq);
+
 /** overdue reports whether a disappearing message has expired. */
 export const overdue = (row: Row, now: number) =>
   isMessage(row) && now >= row.at! + 1000 * (row.body.auto_delete_seconds ?? Infinity);
@@ -128,7 +132,7 @@ export function applyEvent(log: Log, event: Event): Log {
     case 'MessageRevoked':
       return says(log, event.body.seq!, { revoked: true });
     case 'MessagesHidden':
-      return without(log, event.body.seqs ?? []);
+      return dropping(log, (seq) => hides(event.body, seq));
     case 'MessagesExpired': {
       const { from = 0, through = 0 } = event.body;
       return dropping(log, (seq) => seq >= from && seq <= through);

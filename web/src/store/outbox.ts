@@ -294,6 +294,8 @@ function finish(sent: OutboxItem, reply: unknown) {
  * lost; other items are dropped. A reply to a deleted message is resent without the quote.
  */
 export function markFailed(sent: OutboxItem, refused: ApiError) {
+  const content = withoutPreview(sent, refused);
+  if (content) return replace({ ...sent, request: { ...sent.request, content } } as OutboxItem);
   if (makesMessage(sent) && refused.code === 'conflict') shortestAutoDelete(laneOf(sent)!).value = undefined; // The error tells the user that the timer changed.
   if (sent.method === 'Messages.Send' || sent.method === 'Polls.Create') {
     const { reply, ...request } = (sent as OutboxItem<'Messages.Send'>).request;
@@ -310,6 +312,17 @@ export function markFailed(sent: OutboxItem, refused: ApiError) {
   }
   answered.get(sent.id)?.(undefined, refused);
   answered.delete(sent.id);
+}
+
+/**
+ * withoutPreview returns an item's content without its link preview, if the preview may have caused the
+ * error. For example, its image may have expired, or the chat may not allow images.
+ */
+function withoutPreview(sent: OutboxItem, { code, reason }: ApiError) {
+  if (uploading(sent) || (reason !== 'upload_not_found' && !['denied', 'invalid', 'too_large'].includes(code))) return;
+  const { text, post } = (sent as OutboxItem<'Messages.Send'>).request.content ?? {};
+  if (text?.preview) return { text: { ...text, preview: undefined } };
+  if (post?.link?.media) return { post: { ...post, link: { url: post.link.url } } };
 }
 
 /** replace updates and persists an item, unless it has been discarded. */

@@ -25,7 +25,11 @@ export const requests = computed(() => dialogsIn(dialogs.value.values(), 'reques
 /** unread is the number of unread chats that are not muted. */
 export const unread = computed(() => chats.value.filter((d) => isUnread(d) && !isMuted(d)).length);
 
-export const dialog = (conversation: number) => dialogs.value.get(conversation);
+/** visiting is the public chat that the user is reading without having joined it, if any. */
+export const visiting = signal<Dialog | undefined>(undefined);
+
+export const dialog = (conversation: number) =>
+  dialogs.value.get(conversation) ?? (visiting.value?.conversation_id === conversation ? visiting.value : undefined);
 
 export function updateDialog(conversation: number, how: (dialog: Dialog) => Dialog) {
   const old = dialogs.value.get(conversation);
@@ -46,7 +50,10 @@ export function log(conversation: number): Signal<Log> {
   if (!there) {
     const fresh = (there = signal(empty));
     logs.set(conversation, fresh);
-    autosave(`log:${conversation}`, () => keepNewest(fresh.value, keptMessages));
+    autosave(`log:${conversation}`, () => {
+      const newest = keepNewest(fresh.value, keptMessages);
+      return dialogs.peek().has(conversation) ? newest : empty; // Public chats are stored only after joining.
+    });
   }
   return there;
 }

@@ -52,6 +52,9 @@ import {
 /** The Dialogs.Sync cursor. The client has applied all changes up to it. */
 const token = signal('');
 
+/** hasSynced reports whether the chat list has been loaded at least once. */
+export const hasSynced = () => Boolean(token.value);
+
 /** startSync loads the cached state and connects to the server. */
 export async function startSync(session: Session) {
   me.value = session.user;
@@ -70,6 +73,7 @@ export async function startSync(session: Session) {
   });
   expire();
   setInterval(expire, 1000);
+  setInterval(endMutes, 1000);
   droppedCount.value = (kept.get('warned') as number | undefined) ?? 0;
   token.value = (kept.get('token') as string) ?? '';
   autosave('token', () => token.value);
@@ -103,6 +107,13 @@ function expire() {
     for (const seq of new Set(gone))
       tell({ type: 'MessagesExpired', seq: 0, at: now, body: { from: seq, through: seq } }, id);
   }
+}
+
+/** endMutes clears expired mutes, so that the views update. The server sends no event for them. */
+function endMutes() {
+  for (const [id, d] of dialogs.value)
+    if (d.settings?.muted_until && !dialog.isMuted(d))
+      updateDialog(id, () => ({ ...d, settings: { ...d.settings, muted_until: 0 } }));
 }
 
 /** Polling interval in ms for large conversations, which push events only while open. */
@@ -164,6 +175,7 @@ const touchesList = new Set<Event['type']>([
   'MessageRevoked',
   'MessagesExpired',
   'GroupChanged',
+  'GroupPhotoChanged',
   'ChannelChanged',
   'RoleChanged',
   'AdminsChanged',

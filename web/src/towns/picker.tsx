@@ -67,6 +67,7 @@ export function PlacePicker({ choose, first }: { choose: (place: NamedPoint) => 
         <Icon name="search" small />
         <input
           dir="auto"
+          ref={(input) => input?.setCustomValidity(typed.value.trim() ? strings.chooseFirst : '')} // An enclosing form must not ignore the text.
           autofocus={first}
           autocomplete="off"
           maxLength={100}

@@ -20,23 +20,32 @@ export const purposes = userResource<readonly (string | undefined)[]>({
 });
 
 /**
- * requested contains "<conversation>/<seq>" for single messages, and "<conversation>" for all incoming
- * messages in a chat. Only chat keys are persisted.
+ * requested contains "<conversation>/<seq>" for single messages, "<conversation>/<seq>/audio" for
+ * transcripts, and "<conversation>" for all incoming messages in a chat. Only chat keys are persisted.
  */
 export const requested = signal<readonly string[]>([]);
 void load<string[]>('translated').then((kept) => {
   requested.value = [...requested.value, ...(kept.get('translated') ?? [])];
 });
 
-export const isRequested = (d: Dialog, seq?: number) =>
-  !d.info?.protected && requested.value.includes(`${d.conversation_id}${seq ? `/${seq}` : ''}`);
+/** requestKey returns a key for `requested`. */
+export const requestKey = (d: Dialog, seq?: number, audio?: boolean) =>
+  [d.conversation_id, seq, audio && 'audio'].filter(Boolean).join('/');
 
-/** isTranslatable reports whether the server allows translating or transcribing a chat or message. */
+export const isRequested = (d: Dialog, seq?: number, audio?: boolean) =>
+  !d.info?.protected && requested.value.includes(requestKey(d, seq, audio));
+
+const mayLeaveServer = (d: Dialog, body?: Message['body']) =>
+  !d.info?.protected && !body?.auto_delete_seconds && !body?.forwarded?.ephemeral && !body?.content?.image?.once;
+
+/** isTranslatable reports whether the server allows translating a chat or message. */
 export const isTranslatable = (d: Dialog, body?: Message['body']) =>
-  !d.info?.protected &&
-  !body?.auto_delete_seconds &&
-  !body?.forwarded?.ephemeral &&
-  !body?.content?.image?.once &&
-  purposes.value.includes(body?.content?.voice ? 'transcription' : 'translation');
+  mayLeaveServer(d, body) && purposes.value.includes('translation');
+
+/** isTranscribable reports whether a message is a voice message or video that the server can transcribe. */
+export const isTranscribable = (d: Dialog, body: Message['body']) =>
+  Boolean(body.content?.voice ?? body.content?.video) &&
+  mayLeaveServer(d, body) &&
+  purposes.value.includes('transcription');
 
 export const loadTranslationView = () => import('./view.tsx');

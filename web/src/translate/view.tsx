@@ -25,15 +25,17 @@ interface Props {
   seq: number;
   content: Content;
   chosen: boolean; // True if requested for this message. Chat-wide translation hides progress and errors.
+  audio?: boolean; // Shows the transcript instead of a translation.
 }
 
-export function MessageTranslation({ conversation, seq, content, chosen }: Props) {
-  const to = content.voice ? '' : targetLanguage.value;
-  const has = content.voice ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
+export function MessageTranslation({ conversation, seq, content, chosen, audio }: Props) {
+  const to = audio ? '' : targetLanguage.value;
+  const has = audio ? chosen : Boolean(to && (content.text?.text ?? captionOf(content)));
   const box = useRef<HTMLDivElement>(null);
   const failed = useSignal<ApiError | undefined>(undefined);
   const turn = useSignal(0); // Incremented to rerender or retry.
-  const known = results.get(content);
+  const source = (audio && (content.voice ?? content.video)) || content;
+  const known = results.get(source);
   const result = known?.into === to ? known : undefined;
   const paused = !chosen && (Boolean(stopped.value) || !connected.value);
   void turn.value;
@@ -47,7 +49,7 @@ export function MessageTranslation({ conversation, seq, content, chosen }: Props
         const got = await fetchResult({ conversation_id: conversation, seq }, to, wanted);
         busy = false;
         if (got && here) {
-          results.set(content, { ...got, into: to });
+          results.set(source, { ...got, into: to });
           busy = true;
           turn.value++;
         }
@@ -74,7 +76,7 @@ export function MessageTranslation({ conversation, seq, content, chosen }: Props
   }, [content, to, chosen, paused, turn.value]);
 
   if (!has || (!chosen && !result?.text)) return <div ref={box} hidden />;
-  const words = content.voice ? strings.voice : strings.text;
+  const words = audio ? strings.voice : strings.text;
   return (
     <div ref={box} class="translated" role={chosen ? 'status' : undefined}>
       {result?.text ? (

@@ -3,6 +3,7 @@
 import { effect, signal, useSignal, type Signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { AudienceItem, Content, PostItem, Readers, ReadersKind } from '../api/types.gen.ts';
+import { PreviewBar, useDraftPreview } from '../cards/draft-preview.tsx';
 import { itemsOf, takesCaption, withCaption } from '../files/content.ts';
 import { openFilePicker } from '../files/picker.ts';
 import { inspectFile, type PickedFile } from '../files/inspect.ts';
@@ -12,7 +13,8 @@ import { strings as ofFiles } from '../files/strings.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Select } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
-import { trimmed, type RichText } from '../messages/entities.ts';
+import type { RichText } from '../messages/entities.ts';
+import { parseMarkdown, toMarkdown } from '../messages/markdown.ts';
 import { matching, useMembers } from '../messages/mentions.tsx';
 import { PollFields, request, emptyPoll, type PollDraft } from '../messages/new-poll.tsx';
 import { hostOf } from '../messages/spans.ts';
@@ -103,14 +105,15 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
     draft.value = { ...draft.value, wrong: undefined, ...what };
   };
   const url = addressOf(link);
+  const preview = useDraftPreview(conversation_id, !poll && hostOf(url) ? [url] : []);
   const ready =
     isValidAudience(readers) &&
     Boolean(poll ? request(poll) : (text.trim() || images.length || url) && (!url || hostOf(url)));
   const submit = (e: Event) => {
     e.preventDefault();
     if (!ready) return;
-    const words = text.trim() ? withHashtags(trimmed(draft.value)) : undefined;
-    const said = { text: words, ...(url && { link: { url } }) };
+    const words = text.trim() ? withHashtags(parseMarkdown(draft.value)) : undefined;
+    const said = { text: words, ...(url && { link: preview?.ready() ?? { url } }) };
     if (poll) void enqueue('Polls.Create', { conversation_id, readers, ...request(poll)! });
     else if (!images.length) void enqueue('Messages.Send', { conversation_id, readers, content: { post: said } });
     else
@@ -174,6 +177,7 @@ function PostEditor({ dialog: d, rights, draft }: { dialog: Dialog; rights: Righ
                   />
                 </label>
               )}
+              <PreviewBar preview={preview} />
             </>
           )}
           {wrong && (
@@ -378,20 +382,19 @@ function ReaderPicker({
  */
 export function edit(item: PostItem, renew: () => Promise<void>) {
   const { conversation_id = 0, seq = 0, content: old = {} } = item;
-  const { text = '', entities } = textOf(old);
-  const draft = signal<RichText>({ text, marks: entities });
+  const draft = signal(toMarkdown(textOf(old)));
   const Edit = () => {
     const ready = Boolean(draft.value.text.trim() || itemsOf(old).length || old.post?.link || takesCaption(old));
     const submit = (e: Event) => {
       e.preventDefault();
       if (!ready) return;
       closeSheet();
-      const words = withHashtags(trimmed(draft.value));
+      const words = withHashtags(parseMarkdown(draft.value));
       const content: Content = old.post
         ? { post: { ...old.post, text: words.text ? words : undefined } }
         : old.text
           ? { text: words }
-          : withCaption(old, words.text!);
+          : withCaption(old, draft.value.text.trim());
       enqueue('Messages.Edit', { conversation_id, seq, content }).then(renew, () => openSheet(Edit));
     };
     return (

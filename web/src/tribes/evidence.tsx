@@ -2,7 +2,7 @@
 // so they can't be opened by accident.
 
 import type { AlbumItem, Content } from '../api/types.gen.ts';
-import { itemsOf } from '../files/content.ts';
+import { itemsOf, linkOf } from '../files/content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
@@ -25,7 +25,7 @@ export function Evidence({
   // With seq 0, files are fetched from the report's copy.
   const message = { type: 'MessageSent', seq: 0, at, by, body: { content } } as Message;
   const { texts, addresses } = extractText(content);
-  const small = [content.sticker, content.link, content.post?.link].flatMap((part): AlbumItem[] =>
+  const small = [content.sticker, linkOf(content)].flatMap((part): AlbumItem[] =>
     part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
   );
   const slides = [...itemsOf(content), ...small].map((item, index) => ({ message, index, item }));

@@ -2,12 +2,12 @@
 // console also uses this module.
 
 import type { Content } from '../api/types.gen.ts';
-import { captionOf, itemsOf } from '../files/content.ts';
+import { captionOf, itemsOf, linkOf } from '../files/content.ts';
 
 const some = (all: (string | undefined)[]) => [...new Set(all.filter((text): text is string => Boolean(text)))];
 
 export function extractText(c: Content) {
-  const [text, link] = [c.text ?? c.post?.text, c.link ?? c.post?.link];
+  const [text, link] = [c.text ?? c.post?.text, linkOf(c)];
   const hidden = text?.entities?.filter((e) => e.type === 'link').map((e) => e.value) ?? [];
   const point = c.location && `${c.location.latitude ?? 0}, ${c.location.longitude ?? 0}`;
   return {

@@ -1,9 +1,10 @@
-// The text field for posts and comments, with @mention autocomplete for tribe members.
+// The text field for posts and comments, with formatting and @mention autocomplete for tribe members.
 
 import type { Signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { applyInput, type RichText } from '../messages/entities.ts';
 import { useMentions } from '../messages/mentions.tsx';
+import { useTextTools } from '../messages/text-tools.tsx';
 import { dialog } from '../store/state.ts';
 
 export function useField<D extends RichText>(conversation: number, draft: Signal<D>) {
@@ -21,19 +22,22 @@ export function useField<D extends RichText>(conversation: number, draft: Signal
       draft.value = { ...draft.value, text, marks };
     },
   );
+  const tools = useTextTools(ref, draft.value, (next) => {
+    draft.value = { ...draft.value, ...next };
+  });
   type On = { currentTarget: HTMLTextAreaElement };
   const onInput = ({ currentTarget: field }: On) => {
     draft.value = { ...draft.value, ...applyInput(draft.value, field.value, field.selectionStart) };
     mentions.moved(field);
   };
   return {
-    offered: mentions.list,
-    keys: mentions.keys,
+    offered: mentions.list || tools.view,
+    keys: (e: KeyboardEvent) => mentions.keys(e) || tools.keys(e),
     props: {
       ref,
       dir: 'auto' as const,
       value: draft.value.text,
-      'aria-activedescendant': mentions.active,
+      'aria-activedescendant': mentions.active ?? tools.active,
       onInput,
       onSelect: (e: On) => mentions.moved(e.currentTarget),
     },

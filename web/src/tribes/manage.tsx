@@ -5,10 +5,10 @@ import { call } from '../api/socket.ts';
 import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/entry.ts';
-import { forever, mute } from '../dialogs/menu.ts';
+import { muteItem } from '../dialogs/menu.ts';
 import { Hide } from '../groups/modes.tsx';
 import { usePages } from '../groups/pagination.ts';
-import { Avatar, PersonAvatar } from '../ui/avatar.tsx';
+import { GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { openMenu } from '../ui/menu.tsx';
@@ -16,7 +16,6 @@ import { RowLabel, Rows } from '../ui/rows.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
 import { MuteSettings } from '../push/mute.tsx';
 import { navigate, toChat, toTribe } from '../route.ts';
-import { isMuted } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
@@ -113,10 +112,7 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
     [
       { icon: 'clock', name: t.whatMissed, act: () => void openMissed(tribe.conversation_id) },
       { icon: 'hook', name: strings.copyLink, act: () => copyLink(toTribe(tribe.conversation_id), tribe.on_web) },
-      d &&
-        (isMuted(d)
-          ? { icon: 'bell', name: t.unmute, act: () => mute(d, 0) }
-          : { icon: 'quiet', name: t.mute, act: () => mute(d, forever) }),
+      d && muteItem(d, at, back),
       tribe.role !== 'OWNER' && { icon: 'flag', name: strings.reportTribe, act: () => reportTribe(tribe) },
       tribe.role !== 'OWNER' && { icon: 'out', name: strings.leave, bad: true, act: () => leave(tribe) },
     ],
@@ -187,7 +183,7 @@ function Chats({ tribe, renew }: Props) {
           return (
             <li key={id}>
               <a href={toChat(id)}>
-                <Avatar id={id} name={g.name ?? ''} size={36} shape="group" />
+                <GroupAvatar group={g} size={36} />
                 <span class="grow cut">
                   <b dir="auto">{g.name}</b>
                   <br />

@@ -6,13 +6,15 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
 import type { CommentItem, Content, PostItem, ReadersKind } from '../api/types.gen.ts';
 import { answersModule } from '../assistant/entry.tsx';
-import { captionOf, itemsOf, refOf } from '../files/content.ts';
+import { captionOf, itemsOf, refOf, linkOf } from '../files/content.ts';
+import { LinkCard } from '../cards/link-card.tsx';
 import { AttachmentFrame } from '../files/frame.tsx';
+import { StickerFrame, stickerOf } from '../stickers/entry.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
 import { menuPosition } from '../ui/menu.tsx';
-import { meetupOf, previewText, truncate } from '../messages/preview.ts';
+import { meetupOf, previewText } from '../messages/preview.ts';
 import { Origin } from '../messages/origin.tsx';
 import { hostOf } from '../messages/spans.ts';
 import { Poll } from '../messages/poll.tsx';
@@ -251,7 +253,7 @@ export function Body({
   const { conversation_id = 0, seq = 0, at = 0, by, content = {}, forwarded, generated } = item;
   const conversation = inside ?? conversation_id;
   const message = { type: 'MessageSent', seq, at, by, body: { content, forwarded, generated } } as Message;
-  const [text, images, link] = [textOf(content), itemsOf(content), content.post?.link ?? content.link];
+  const [text, images, link] = [textOf(content), itemsOf(content), linkOf(content)];
   const Generated = generated && answersModule()?.GeneratedMessage;
   if (Generated)
     return (
@@ -272,6 +274,8 @@ export function Body({
         <Lazy load={() => import('../albums/album.tsx')} what="AlbumPost" props={{ item, whole }} />
       </div>
     );
+  if (stickerOf(content))
+    return <StickerFrame sticker={content.sticker!} place={{ conversation_id: conversation, seq }} />;
   if (content.shared_post)
     return <Lazy load={() => import('./shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />;
   if (!images.length && refOf(content))
@@ -301,21 +305,7 @@ export function Body({
           />
         </div>
       )}
-      {host && (
-        <a class="leads" href={link!.url} target="_blank" rel="noopener noreferrer">
-          <i>
-            <Icon name="hook" />
-          </i>
-          <span class="grow">
-            <b class="cut" dir="ltr">
-              {host}
-            </b>
-            <span class="small soft cut" dir="auto">
-              {truncate(link!.title || link!.url)}
-            </span>
-          </span>
-        </a>
-      )}
+      <LinkCard link={link} conversation={conversation} seq={sending ? undefined : seq} tabStop />
     </>
   );
 }

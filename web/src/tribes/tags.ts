@@ -2,7 +2,7 @@
 
 import type { Text, TextEntity } from '../api/types.gen.ts';
 import type { RichText } from '../messages/entities.ts';
-import { spansOf } from '../messages/spans.ts';
+import { flatten, spansOf, type Span } from '../messages/spans.ts';
 
 /** The server's limit on hashtags per post. Any extra hashtags are sent as plain text. */
 const most = 10;
@@ -14,12 +14,16 @@ const most = 10;
 const hashtag =
   /(?:(?<![\p{L}\p{N}_&/#])|(?<=[\p{sc=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmr}\p{sc=Mymr}]))[#＃](?=[\p{N}_]*\p{L})[\p{L}\p{M}\p{N}_]{1,64}/gu;
 
-/** withHashtags converts a draft to a Text with hashtag entities. It ignores a # inside a link or mention. */
+/** excludes reports whether a span prevents a hashtag in the range [from, to). Entities must not overlap partially. */
+const excludes = (s: Span, from: number, to: number) =>
+  s.from < to && from < s.to && (['link', 'mention', 'code', 'pre'].includes(s.type) || from < s.from || s.to < to);
+
+/** withHashtags converts a draft to a Text with hashtag entities. It ignores a # inside a link, mention or code. */
 export function withHashtags({ text, marks = [] }: RichText): Text {
   const others = marks.filter((mark) => mark.type !== 'hashtag');
-  const taken = spansOf({ text, entities: others }).filter((p) => p.type === 'link' || p.type === 'mention');
+  const spans = flatten(spansOf({ text, entities: others }));
   const tags = [...text.matchAll(hashtag)]
-    .filter(({ index }) => !taken.some((p) => p.from <= index && index < p.to))
+    .filter(({ 0: tag, index }) => !spans.some((s) => excludes(s, index, index + tag.length)))
     .slice(0, most)
     .map(({ 0: tag, index }): TextEntity => ({ type: 'hashtag', offset: index, length: tag.length }));
   const entities = [...others, ...tags].sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0));

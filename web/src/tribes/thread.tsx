@@ -8,7 +8,9 @@ import { throttled } from '../api/throttle.ts';
 import type { CommentItem, ListCommentsRequest, ListCommentsResponse, PostItem } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { menuPosition } from '../ui/menu.tsx';
-import { trimmed, type RichText } from '../messages/entities.ts';
+import { asText, type RichText } from '../messages/entities.ts';
+import { parseMarkdown, toMarkdown } from '../messages/markdown.ts';
+import { maskSpoilers } from '../messages/spans.ts';
 import { Origin } from '../messages/origin.tsx';
 import { route, toComment, toTribe } from '../route.ts';
 import { pending, enqueue, type OutboxItem } from '../store/outbox.ts';
@@ -462,7 +464,7 @@ function Comment({
     focus();
   };
   const change = () => {
-    begun.value = { text: textOf(c.content).text ?? '', marks: c.content?.text?.entities, edits: c };
+    begun.value = { ...toMarkdown(textOf(c.content)), edits: c };
     focus();
   };
   return (
@@ -556,8 +558,7 @@ function CommentComposer({
     e.preventDefault();
     if (!text.trim()) return;
     const written = begun.value;
-    const { text: words, marks } = trimmed(written);
-    const content = { text: { text: words, ...(marks?.length && { entities: [...marks] }) } };
+    const content = { text: asText(parseMarkdown(written)) };
     begun.value = { text: '' };
     if (edits)
       enqueue('Messages.Edit', { conversation_id, seq: edits.seq!, content }).catch(() => {
@@ -583,7 +584,7 @@ function CommentComposer({
             <b>{edits ? strings.editComment : t.replyTo(authorOf(about))}</b>
             <br />
             <span class="soft" dir="auto">
-              {textOf(about.content).text}
+              {maskSpoilers(textOf(about.content))}
             </span>
           </span>
           <button type="button" class="icon" aria-label={t.cancel} onClick={stop}>

@@ -105,12 +105,18 @@ export function ChatAvatar({ dialog, size }: { dialog: Dialog; size?: number }) 
     );
   const person = dialog.peer || dialog.info?.page_of;
   if (person) return <PersonAvatar id={person} size={size} presence={Boolean(dialog.peer)} />;
+  return <GroupAvatar group={{ ...dialog.info, conversation_id: dialog.conversation_id }} size={size} />;
+}
+
+interface GroupAvatarProps {
+  group: { conversation_id?: number; type?: string; name?: string; photo?: string };
+  size?: number;
+}
+
+export function GroupAvatar({ group: { conversation_id = 0, type, name = '', photo }, size }: GroupAvatarProps) {
   return (
-    <Avatar
-      id={dialog.conversation_id!}
-      name={dialog.info?.name ?? ''}
-      size={size}
-      shape={dialog.info?.type === 'TRIBE' ? 'tribe' : 'group'}
-    />
+    <Avatar id={conversation_id} name={name} size={size} shape={type === 'TRIBE' ? 'tribe' : 'group'}>
+      {photo && <Lazy load={photos} what="GroupPhoto" props={{ conversation_id, file: photo }} quiet />}
+    </Avatar>
   );
 }

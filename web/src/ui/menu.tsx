@@ -9,6 +9,7 @@ import { Icon, type IconName } from './icons.tsx';
 export interface MenuItem {
   icon: IconName;
   name: string;
+  hint?: string;
   act: () => void;
   bad?: boolean;
 }
@@ -116,6 +117,7 @@ export function Menu() {
             >
               <Icon name={item.icon} />
               {item.name}
+              {item.hint && <span class="small soft">{item.hint}</span>}
             </button>
           ))}
         </div>

@@ -1,4 +1,5 @@
 export const en = {
+  invitedToChat: 'You’ve been invited to a chat. Sign in or create an account to join.',
   signInOrUp: 'Sign in or create an account.',
   mail: 'email',
   phone: 'phone',

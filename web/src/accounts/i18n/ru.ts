@@ -1,6 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const ru: Strings = {
+  invitedToChat: 'Вас пригласили в чат. Чтобы вступить, войдите или создайте аккаунт.',
   signInOrUp: 'Войдите или создайте аккаунт.',
   mail: 'почта',
   phone: 'телефон',

@@ -1,6 +1,7 @@
 import type { Strings } from './en.ts';
 
 export const zh: Strings = {
+  invitedToChat: '你受邀加入一个聊天。登录或创建账号即可加入。',
   signInOrUp: '登录或注册账号。',
   mail: '邮箱',
   phone: '手机号',

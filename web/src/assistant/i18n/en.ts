@@ -41,6 +41,7 @@ export const en = {
   // Answers
   isAnswering: (name: string) => `${name} is answering`,
   stop: 'Stop',
+  reasoning: 'Reasoning',
   readOn: 'Show full answer',
   onlyBeginning: 'Only the start of this answer is shown.',
   endings: {

@@ -38,6 +38,7 @@ export const ru: Strings = {
 
   isAnswering: (name) => `${name} отвечает`,
   stop: 'Стоп',
+  reasoning: 'Рассуждения',
   readOn: 'Показать полностью',
   onlyBeginning: 'Показано только начало ответа.',
   endings: {

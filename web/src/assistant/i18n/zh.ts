@@ -34,6 +34,7 @@ export const zh: Strings = {
 
   isAnswering: (name) => `${name} 正在回答`,
   stop: '停止',
+  reasoning: '思考过程',
   readOn: '展开全文',
   onlyBeginning: '仅显示回答的开头。',
   endings: {

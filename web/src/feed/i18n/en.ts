@@ -40,7 +40,7 @@ export const en = {
   choose: 'Get recommendations',
   chooseSays: [
     'See public tribes, events and posts based on your interests and your tribes’ tags and locations. You’ll always see why.',
-    'Your chats and viewing history are never used, and your feed won’t change. Turning this off deletes your recommendation data.',
+    'Your chats are never used, and your viewing history is used only if you allow it. Your feed won’t change. Turning this off deletes your recommendation data.',
   ],
   turnOn: 'Turn on recommendations',
   turnOff: 'Turn off',
@@ -49,6 +49,9 @@ export const en = {
   interest: (tag: string) => `Because you like “${tag}”`,
   nearYou: 'Near you',
   nearTribe: (like: string) => `Near ${like}`,
+  viewed: (tag: string, like: string) => `Tagged “${tag}”, because you viewed ${like}`,
+  useHistory: 'Use my viewing history',
+  useHistorySays: 'See more like the tribes and posts you viewed.',
   notInterested: 'Not interested',
   nothing: 'No recommendations yet',
   nothingSays: 'Join a tribe with tags, or see what’s nearby.',

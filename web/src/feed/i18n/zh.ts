@@ -37,7 +37,7 @@ export const zh: Strings = {
   choose: '个性化推荐',
   chooseSays: [
     '根据你的兴趣及所在部落的标签和区域，推荐公开的部落、活动和帖子，并注明推荐理由。',
-    '不会使用聊天和浏览记录，也不影响你的动态。关闭后将删除推荐数据。',
+    '不会使用聊天记录，浏览记录仅在你同意后使用。推荐不影响你的动态。关闭后将删除推荐数据。',
   ],
   turnOn: '开启推荐',
   turnOff: '关闭',
@@ -46,6 +46,9 @@ export const zh: Strings = {
   interest: (tag) => `你对“${tag}”感兴趣`,
   nearYou: '在你附近',
   nearTribe: (like) => `在“${like}”附近`,
+  viewed: (tag, like) => `标签“${tag}”，因为你浏览过“${like}”`,
+  useHistory: '使用我的浏览记录',
+  useHistorySays: '推荐更多与你浏览过的部落和帖子相似的内容。',
   notInterested: '不感兴趣',
   nothing: '暂无推荐',
   nothingSays: '加入一个有标签的部落，或看看附近有什么。',

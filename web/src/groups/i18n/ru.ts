@@ -1,7 +1,33 @@
+import { russian } from '../../i18n/plural.ts';
 import type { Strings } from './en.ts';
+
+const past = (verb: string, plural: boolean) => verb + (plural ? 'и' : '(а)');
 
 export const ru: Strings = {
   parts: { requests: 'Заявки', links: 'Ссылки', roles: 'Роли', log: 'Журнал', permissions: 'Права' },
+  addMembers: 'Добавить участников',
+  addSubscribers: 'Добавить подписчиков',
+  copyInviteLink: 'Скопировать ссылку',
+  onlyYou: 'Пока здесь только вы.',
+  addPhoto: 'Добавить фото',
+  changePhoto: 'Изменить фото',
+  removePhoto: 'Удалить фото',
+  activity: {
+    you: 'Вы',
+    youAsObject: 'вас',
+    others: (n) => `ещё ${n}`,
+    updates: russian('# изменение', '# изменения', '# изменений'),
+    channelCreated: 'Канал создан',
+    created: (by, plural) => (by ? `${by} ${past('создал', plural)} группу` : 'Группа создана'),
+    joined: (users, plural) => `${users} ${past('вступил', plural)} в группу`,
+    left: (users, plural) => `${users} ${past('покинул', plural)} группу`,
+    added: (by, users, plural) => (by ? `${by} ${past('добавил', plural)} ${users}` : `В группу добавили ${users}`),
+    removed: (by, users, plural) => (by ? `${by} ${past('удалил', plural)} ${users}` : `Из группы удалили ${users}`),
+    renamed: (by, name, plural) =>
+      by ? `${by} ${past('изменил', plural)} название на «${name}»` : `Название изменено на «${name}»`,
+    photoChanged: (by, plural) => (by ? `${by} ${past('изменил', plural)} фото` : 'Фото изменено'),
+    photoRemoved: (by, plural) => (by ? `${by} ${past('удалил', plural)} фото` : 'Фото удалено'),
+  },
   rights: {
     SEND: 'Отправлять сообщения',
     SEND_IMAGES: 'Отправлять фото',
@@ -24,8 +50,10 @@ export const ru: Strings = {
     MANAGE_ROLES: 'Управлять ролями',
     ORGANISE: 'Создавать мероприятия',
     ADD_TO_ALBUMS: 'Добавлять в альбомы',
+    MENTION_ALL: 'Упоминать всех (@all)',
   },
   membersCan: 'Возможности участников',
+  slowModeSays: 'Интервал между сообщениями участника. Не действует на администраторов.',
   byRequest: 'Заявки на вступление',
   byRequestSays: 'Вступление по ссылке после одобрения модератором',
   originals: (time) => `Исходный текст изменённых и удалённых сообщений доступен модераторам ещё ${time}.`,
@@ -139,6 +167,8 @@ export const ru: Strings = {
     name: 'Название',
     announcement: 'Описание',
     history_hidden: 'История чата скрыта',
+    username: 'Публичное имя',
+    slow_mode_seconds: 'Медленный режим',
     join_rule: 'Вступление',
     withheld: 'Ограничения участников',
     protected: 'Запрет пересылки',
@@ -150,6 +180,7 @@ export const ru: Strings = {
     tags: 'Теги',
     home: 'Район',
     cover: 'Обложка',
+    photo: 'Фото',
     visibility: 'Видимость',
   },
   lifted: (by, who) => `${by} снял(а) ограничения: ${who}`,

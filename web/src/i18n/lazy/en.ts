@@ -55,6 +55,7 @@ export const en = {
   allSettings: 'All settings',
   backToSettings: 'Back to settings',
   settingsPages: {
+    invite: 'Invite friends',
     profile: 'Profile',
     privacy: 'Privacy',
     notifications: 'Notifications',
@@ -106,6 +107,7 @@ export const en = {
   accessoryLogSays: 'Pairing and name changes',
   accessoryDid: { PAIRED: 'Paired', RENAMED: 'Renamed', UNPAIRED: 'Unpaired' } as Record<string, string>,
   otherDevices: 'Other devices',
+  networkTypes: { wifi: 'Wi-Fi', cellular: 'Mobile data', ethernet: 'Ethernet', bluetooth: 'Bluetooth' },
   modelOn: (model: string, os: string) => `${model} on ${os}`,
   connected: (when: string) => `Last connected: ${when}`,
   signOut: 'Sign out',
@@ -195,6 +197,9 @@ export const en = {
 
   // Chat details
   about: (name: string) => `About ${name}`,
+  clearSays: (chat: string) => `All messages in “${chat}” will be deleted from all your devices. This can’t be undone.`,
+  clearForPeer: (name: string) => `Also delete for ${name}`,
+  clearForPeerSays: 'Includes forwarded copies',
   notifications: 'Notifications',
   autoDelete: 'Disappearing messages',
   autoDeleteSays: 'Applies to new messages',
@@ -304,6 +309,9 @@ export const en = {
   when: 'Date and time',
   sendThen: (when: string) => `Send ${when}`,
   sendLater: 'Schedule message',
+  sendOptions: 'Send options',
+  sendSilently: 'Send without sound',
+  withoutSound: 'Without sound',
   moments: {
     inAnHour: (when: string) => `In an hour, ${when}`,
     tonight: (when: string) => `Tonight, ${when}`,

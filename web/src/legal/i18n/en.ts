@@ -65,7 +65,7 @@ export const en = {
     },
     transcription: {
       name: 'Voice to text',
-      says: 'Your child can choose to send voice messages to a transcription service.',
+      says: 'Your child can choose to send the audio of voice messages and videos to a transcription service.',
     },
   },
   purposes: {
@@ -79,7 +79,7 @@ export const en = {
     },
     contacts: {
       name: 'Phone contacts',
-      says: 'Finds people you know. Turning this off deletes uploaded contacts.',
+      says: 'Finds people you know, and counts numbers anonymously for invite suggestions. Turning this off deletes uploaded contacts.',
     },
     encounters: {
       name: 'Crossed paths',
@@ -92,6 +92,10 @@ export const en = {
     listed_page: {
       name: 'Show your page in search',
       says: 'Lets adults find your page by your name and public bio.',
+    },
+    browsing_recommendations: {
+      name: 'Recommendations from viewing history',
+      says: 'Uses the tribes and posts you viewed to improve your recommendations. Turning this off or clearing your history takes effect immediately.',
     },
     recommendations: {
       name: 'Recommendations',
@@ -115,7 +119,7 @@ export const en = {
     },
     transcription: {
       name: 'Voice to text',
-      says: 'Sends voice messages you select to a transcription service, without identifying you.',
+      says: 'Sends the audio of voice messages and videos you select to a transcription service, without identifying you.',
     },
   },
 

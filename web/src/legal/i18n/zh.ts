@@ -54,7 +54,7 @@ export const zh: Strings = {
     contacts: { name: '手机通讯录', says: '孩子可选择上传通讯录来查找认识的人。' },
     push: { name: '通知', says: '孩子可选择通过设备厂商的推送服务接收通知。' },
     translation: { name: '翻译', says: '孩子可选择将消息发送给翻译服务。' },
-    transcription: { name: '语音转文字', says: '孩子可选择将语音消息发送给转写服务。' },
+    transcription: { name: '语音转文字', says: '孩子可选择将语音消息和视频的声音发送给转写服务。' },
   },
   purposes: {
     assistants: {
@@ -65,7 +65,10 @@ export const zh: Strings = {
       name: '帮助改进助手',
       says: '在提问记录中保存问答内容。关闭后将删除已保存的内容。',
     },
-    contacts: { name: '手机通讯录', says: '用于查找你认识的人。关闭后将删除已上传的通讯录。' },
+    contacts: {
+      name: '手机通讯录',
+      says: '用于查找你认识的人，并匿名统计号码以提供邀请建议。关闭后将删除已上传的通讯录。',
+    },
     encounters: {
       name: '擦肩而过',
       says: '与你擦肩而过的人和你会在几小时后看到彼此。关闭后将删除相关记录。',
@@ -74,6 +77,10 @@ export const zh: Strings = {
     listed_page: {
       name: '允许搜索到我的主页',
       says: '成年用户可通过你的名字和公开简介搜索到你的主页。',
+    },
+    browsing_recommendations: {
+      name: '根据浏览记录推荐',
+      says: '使用你浏览过的部落和帖子来改进推荐。关闭或清除记录后立即生效。',
     },
     recommendations: {
       name: '推荐',
@@ -86,7 +93,7 @@ export const zh: Strings = {
     nearby: { name: '向附近的人显示区域', says: '在你选择的时长内，向附近的人显示你所在的区域。关闭后你会立即隐藏。' },
     push: { name: '通知', says: '通过设备厂商的推送服务发送。关闭后，所有设备都不再接收通知。' },
     translation: { name: '翻译', says: '将所选消息发送给翻译服务，不附带你的身份信息。' },
-    transcription: { name: '语音转文字', says: '将所选语音发送给转写服务，不附带你的身份信息。' },
+    transcription: { name: '语音转文字', says: '将所选语音和视频的声音发送给转写服务，不附带你的身份信息。' },
   },
 
   deleteAccount: '注销账号',

@@ -33,6 +33,7 @@ export const en = {
   showAll: 'View all live locations',
   mapOf: (names: string) => `Map (north up): ${names}`,
   nobody: 'No one is sharing their live location.',
+  enlargeMap: 'Enlarge map',
   openMap: 'Open in OpenStreetMap',
   shareForDistances: 'Share your live location to see distances and get proximity alerts.',
   tellNear: 'Proximity alert',

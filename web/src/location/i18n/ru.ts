@@ -35,6 +35,7 @@ export const ru: Strings = {
   showAll: 'Все трансляции геопозиции',
   mapOf: (names) => `Карта, север сверху: ${names}`,
   nobody: 'Никто не транслирует геопозицию.',
+  enlargeMap: 'Развернуть карту',
   openMap: 'Открыть в OpenStreetMap',
   shareForDistances: 'Начните трансляцию, чтобы видеть расстояния и получать оповещения о приближении.',
   tellNear: 'Оповещение о приближении',

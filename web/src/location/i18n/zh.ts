@@ -35,6 +35,7 @@ export const zh: Strings = {
   showAll: '查看所有实时位置',
   mapOf: (names) => `地图，上方为北：${names}`,
   nobody: '当前无人共享实时位置。',
+  enlargeMap: '展开地图',
   openMap: '在 OpenStreetMap 中打开',
   shareForDistances: '共享实时位置后，可查看距离并接收靠近提醒。',
   tellNear: '靠近提醒',

@@ -27,6 +27,12 @@ export const en = {
     PAGE: 'Posts from people I follow',
     THREAD: 'Replies to my posts and comments',
   },
+  people: {
+    requests: 'Friend requests',
+    friends: 'New friends',
+    followers: 'New followers and follow requests',
+    contacts: 'Contacts who join Kith',
+  },
   mentions: 'Mentions',
   mentionsSays: 'Even in muted chats.',
   never:

@@ -28,6 +28,12 @@ export const ru: Strings = {
     PAGE: 'Записи из подписок',
     THREAD: 'Ответы на мои записи и комментарии',
   },
+  people: {
+    requests: 'Заявки в друзья',
+    friends: 'Новые друзья',
+    followers: 'Новые подписчики и заявки на подписку',
+    contacts: 'Регистрация контактов в Kith',
+  },
   mentions: 'Упоминания',
   mentionsSays: 'Даже в чатах без звука.',
   never:

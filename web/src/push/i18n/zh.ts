@@ -27,6 +27,12 @@ export const zh: Strings = {
     PAGE: '我关注的人的帖子',
     THREAD: '对我的帖子和评论的回复',
   },
+  people: {
+    requests: '好友申请',
+    friends: '新好友',
+    followers: '新关注者和关注申请',
+    contacts: '联系人加入 Kith',
+  },
   mentions: '@我的消息',
   mentionsSays: '免打扰的聊天也会提醒。',
   never: '消息请求和隐藏的聊天不会通知。大型群组和频道默认仅在有人@你时通知。',

@@ -7,8 +7,8 @@ export const en = {
     empty: 'Nothing to translate.',
   },
   voice: {
-    title: 'Transcribe voice messages',
-    says: 'Voice messages you select (up to 5 minutes long) are sent to a transcription service.',
+    title: 'Transcribe audio',
+    says: 'The audio of voice messages and videos you select (up to 5 minutes long) is sent to a transcription service.',
     mind: 'Speakers may be identifiable by voice. Transcripts are visible only to you and may be inaccurate. You can turn this off in Settings.',
     working: 'Transcribing',
     empty: 'No speech detected.',

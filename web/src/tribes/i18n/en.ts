@@ -309,7 +309,8 @@ export const en = {
   folder: 'Folder',
   toFolder: 'Move to folder',
   keepRecords: 'Save viewing history',
-  keepRecordsSays: 'Only you can see which posts and tribes you viewed. This isn’t used for anything else.',
+  keepRecordsSays:
+    'Only you can see which posts and tribes you viewed. This is used for recommendations only if you allow it.',
   nothingSeen: 'No viewing history',
   forgetOne: 'Remove from history',
   forgetAll: 'Clear history',

@@ -299,7 +299,7 @@ export const zh: Strings = {
   folder: '收藏夹',
   toFolder: '移至收藏夹',
   keepRecords: '保留浏览记录',
-  keepRecordsSays: '记录你打开过的帖子和部落。只有你能看到，不作其他用途',
+  keepRecordsSays: '记录你打开过的帖子和部落。只有你能看到，仅在你同意后用于推荐',
   nothingSeen: '暂无浏览记录',
   forgetOne: '删除这条记录',
   forgetAll: '清空记录',

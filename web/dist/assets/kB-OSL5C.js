@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDxcLyW-.js","assets/first-CpQZGHtu.js","assets/first-YqaVO2QU.css","assets/k30o5KQg.js","assets/kDk16LLY.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kDxcLyW-.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./k30o5KQg.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kDk16LLY.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCsWh6BP.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kBz67aZQ.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kC7Q7sim.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,0 +1,1 @@
+export{t as subscribe}from"./kC8p6hIp.js";

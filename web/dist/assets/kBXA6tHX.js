@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./k2Zru5K0.js";

@@ -1,0 +1,1 @@
+var e={zoomIn:`Приблизить`,zoomOut:`Отдалить`,recenter:`Исходный вид`};export{e as ru};

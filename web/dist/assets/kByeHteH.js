@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCmfa6nf.js","assets/first-CpQZGHtu.js","assets/first-YqaVO2QU.css","assets/kDmUmvlY.js","assets/kB61gBmc.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCmfa6nf.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./kDmUmvlY.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kB61gBmc.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{n as canRefreshToken,o as refreshToken}from"./kCcoEuLW.js";

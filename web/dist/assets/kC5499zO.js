@@ -1,1 +1,0 @@
-import{jn as e,kt as t,on as n,xt as r}from"./first-CpQZGHtu.js";function i({dialog:i,says:a,children:o}){return e(`div`,{class:`profile`,children:[e(n,{dialog:i,size:88}),e(`h2`,{dir:`auto`,children:t(i)}),e(`p`,{class:`small soft`,children:r(i)}),a&&e(`p`,{class:`bio`,dir:`auto`,children:a}),o]})}export{i as t};

@@ -1,1 +1,0 @@
-export{t as strings}from"./kCy_v5Fi.js";

@@ -1,0 +1,1 @@
+export{Nt as canRefreshToken,Lt as refreshToken}from"./first-LJWBQZnd.js";

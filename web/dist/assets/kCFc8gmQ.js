@@ -1,0 +1,1 @@
+var e={zoomIn:`放大`,zoomOut:`缩小`,recenter:`回到初始位置`};export{e as zh};

@@ -1,0 +1,1 @@
+export{t as inviteSheet}from"./kBHl1L5P.js";

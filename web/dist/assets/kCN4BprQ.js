@@ -1,0 +1,1 @@
+export{r as askConsent}from"./k2baG8bk.js";

@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kBLhBl8M.js";

@@ -1,1 +1,0 @@
-export{r as warnOfExport,i as warnOfOperatorExport}from"./kDRW3NT5.js";

@@ -1,1 +1,0 @@
-export{r as showScheduled,i as timePresetMenu}from"./kCKLtMG2.js";

@@ -1,0 +1,1 @@
+var e={zoomIn:`Zoom in`,zoomOut:`Zoom out`,recenter:`Recenter`};export{e as en};

@@ -1,1 +1,0 @@
-export{t as PersonActions,n as confirmBlock,r as confirmClear,i as unblock}from"./kBLhY8V4.js";

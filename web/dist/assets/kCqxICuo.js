@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kt1u-Eeb.js";

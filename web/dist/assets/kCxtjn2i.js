@@ -1,1 +1,0 @@
-var e={choose:`Choose a location`,town:`City or coordinates`,towns:`Cities`,says:`Your search stays on this device. City data from GeoNames.`,none:`No results. Try a larger city nearby, or enter coordinates like 48.86, 2.35.`};export{e as en};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCNOnqdp.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kC99C53S.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kC5X-fu1.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

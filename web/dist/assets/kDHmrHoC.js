@@ -1,0 +1,1 @@
+export{t as NewPoll}from"./kBtK33V4.js";

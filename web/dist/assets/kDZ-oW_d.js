@@ -1,1 +1,0 @@
-import{Lt as e,Ri as t}from"./first-CpQZGHtu.js";var n=t(()=>!e.value.length||e.value.includes(`listed_page`));export{n as t};

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kCXl9suB.js","assets/first-CpQZGHtu.js","assets/first-YqaVO2QU.css","assets/kBMs2c9n.js","assets/kDxVwi_K.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kCXl9suB.js`),__vite__mapDeps([0,1,2])),"./i18n/ru.ts":()=>n(()=>import(`./kBMs2c9n.js`),__vite__mapDeps([3,1,2])),"./i18n/zh.ts":()=>n(()=>import(`./kDxVwi_K.js`),__vite__mapDeps([4,1,2]))}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{En as e,Er as t,Pr as n}from"./first-CpQZGHtu.js";import{t as r}from"./kCpWb0Z8.js";var i=t=>e(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{n(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBrA8rwz.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kB4cI_VQ.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kDEMoI40.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

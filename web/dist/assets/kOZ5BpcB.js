@@ -1,1 +1,0 @@
-import{t as e}from"./kDNxHOTN.js";import{t}from"./kDUcq9_W.js";import{Jr as n,jn as r}from"./first-CpQZGHtu.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

@@ -1,1 +1,0 @@
-import{n as e,t}from"./kBP8q_Uc.js";import{ji as n}from"./first-CpQZGHtu.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kB9E9BFj.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kD2tHW13.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./keZdmJhw.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-export{t as centerOf,n as districtOf,r as districts,i as outlines}from"./kCmSyGxO.js";

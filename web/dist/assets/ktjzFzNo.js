@@ -1,0 +1,1 @@
+export{t as MemberTabs}from"./kDOE_w5L.js";

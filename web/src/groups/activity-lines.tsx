@@ -1,0 +1,67 @@
+// Renders a run of group changes between two messages.
+
+import type { GroupActivity } from '../api/types.gen.ts';
+import { me, nameOf, person } from '../store/state.ts';
+import { formatDateTime, formatList } from '../i18n/index.ts';
+import { mergeActivity, type ActivityLine } from './activity-runs.ts';
+import { strings } from './strings.ts';
+
+/** A run with more lines than this is collapsed, except for its last line. */
+const maxLines = 4;
+/** Maximum number of names in one line. */
+const maxNames = 5;
+
+export function ActivityLines({ items, channel }: { items: GroupActivity[]; channel: boolean }) {
+  const lines = mergeActivity(items).map((line) => (
+    <p key={line.seq} title={formatDateTime(line.at!)}>
+      {describe(line, channel)}
+    </p>
+  ));
+  const collapsed = lines.length > maxLines ? lines.splice(0, lines.length - 1) : [];
+  return (
+    <li class="group-activity small soft">
+      {collapsed.length > 0 && (
+        <details>
+          <summary>{strings.activity.updates(collapsed.length)}</summary>
+          {collapsed}
+        </details>
+      )}
+      {lines}
+    </li>
+  );
+}
+
+/** isolate keeps a right-to-left name from reordering the sentence around it. */
+const isolate = (name: string) => `\u2068${name}\u2069`;
+
+function describe({ kind, by, users, others = 0, name = '' }: ActivityLine, channel: boolean): string {
+  const text = strings.activity;
+  const display = (id: string, you: string) => (id === me.value ? you : isolate(nameOf(person(id))));
+  const list = (you: string) => {
+    const named = users.toSorted((a, b) => Number(b === me.value) - Number(a === me.value)).slice(0, maxNames);
+    const rest = others + users.length - named.length;
+    return formatList(named.map((id) => display(id, you)).concat(rest ? text.others(rest) : []));
+  };
+  const actor = by ? display(by, text.you) : '';
+  const mine = by === me.value;
+  switch (kind) {
+    case 'CHAT_CREATED':
+      return channel ? text.channelCreated : text.created(actor, mine);
+    case 'JOINED':
+      return text.joined(list(text.you), mine || users.length > 1);
+    case 'LEFT':
+      return text.left(list(text.you), mine || users.length > 1);
+    case 'MEMBERS_ADDED':
+      return text.added(actor, list(text.youAsObject), mine);
+    case 'MEMBER_REMOVED':
+      return text.removed(actor, list(text.youAsObject), mine);
+    case 'RENAMED':
+      return text.renamed(actor, isolate(name), mine);
+    case 'PHOTO_CHANGED':
+      return text.photoChanged(actor, mine);
+    case 'PHOTO_REMOVED':
+      return text.photoRemoved(actor, mine);
+    default:
+      return '';
+  }
+}

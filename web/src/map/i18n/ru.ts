@@ -1,0 +1,7 @@
+import type { Strings } from './en.ts';
+
+export const ru: Strings = {
+  zoomIn: 'Приблизить',
+  zoomOut: 'Отдалить',
+  recenter: 'Исходный вид',
+};

@@ -1,0 +1,97 @@
+// The list of public chats at #/public, and the redirect from #/@username.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, connected, type ApiError } from '../api/socket.ts';
+import { toChat, toPerson } from '../route.ts';
+import { Icon } from '../ui/icons.tsx';
+import { focusList, rovingTabIndex } from '../ui/keyboard.ts';
+import { t } from '../i18n/all.ts';
+import { PublicChatRow, usePublicChats } from './search.tsx';
+import { strings } from './strings.ts';
+
+export const PublicRoute = ({ username }: { username: string }) =>
+  username ? <UsernameRedirect key={username} username={username} /> : <Directory />;
+
+function Directory() {
+  const typed = useSignal('');
+  const { chats, cursor, error, loading, more } = usePublicChats(typed.value.trim());
+  return (
+    <section class="talk" aria-label={strings.title}>
+      <header class="bar">
+        <a class="icon up" href="#/" aria-label={t.backToChats}>
+          <Icon name="back" />
+        </a>
+        <h1 class="who cut grow">{strings.title}</h1>
+      </header>
+      <div class="find" style={{ paddingTop: '12px' }}>
+        <label class="field">
+          <Icon name="search" small />
+          <input
+            type="search"
+            placeholder={strings.search}
+            aria-label={strings.search}
+            value={typed.value}
+            onInput={(e) => {
+              typed.value = e.currentTarget.value;
+            }}
+            onKeyDown={focusList}
+          />
+        </label>
+      </div>
+      <div class="scroll" aria-busy={loading}>
+        <ul class="rows people scroll" aria-label={strings.title} {...rovingTabIndex}>
+          {chats.map((chat) => (
+            <PublicChatRow key={chat.conversation_id} chat={chat} described />
+          ))}
+        </ul>
+        <p class="pad small wrong" role="alert">
+          {error}
+        </p>
+        {cursor && (
+          <p class="closed">
+            <button class="button" onClick={more}>
+              {strings.showMore}
+            </button>
+          </p>
+        )}
+        {!loading && !error && !cursor && !chats.length && (
+          <div class="nothing pad">
+            <Icon name="search" />
+            <h2>{typed.value ? t.nothingFound : strings.none}</h2>
+            {!typed.value && <p class="small soft">{strings.noneHint}</p>}
+          </div>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function UsernameRedirect({ username }: { username: string }) {
+  const error = useSignal('');
+  useEffect(() => {
+    const here = location.hash;
+    if (connected.value)
+      call('Profiles.Find', { username }).then(
+        ({ conversation_id, user_id }) => {
+          if (location.hash === here) location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));
+        },
+        (no: ApiError) => {
+          error.value = no.passing ? no.message : strings.notFound(username);
+        },
+      );
+  }, [connected.value]);
+  return (
+    <section class="talk empty">
+      {error.value && (
+        <div class="nothing grow pad">
+          <Icon name="search" />
+          <h1>{error.value}</h1>
+          <a class="button" href="#/">
+            {t.backToChats}
+          </a>
+        </div>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,28 @@
+import type { Strings } from './en.ts';
+
+export const zh: Strings = {
+  builtinTitle: '小狐狸 Kit',
+  packs: '贴纸包',
+  newPack: '新建贴纸包',
+  editPack: '编辑贴纸包',
+  viewPack: '查看贴纸包',
+  clear: '清除',
+  install: '添加贴纸',
+  uninstall: '移除贴纸',
+  shareLink: '贴纸包链接',
+  packName: '贴纸包名称',
+  editorHint: '收到其中任一贴纸或链接的人都可以查看并添加整个贴纸包。你的名字不会显示。',
+  addImages: '添加图片',
+  preparing: '正在处理图片…',
+  saving: '正在保存…',
+  savedWhenOnline: '联网后将自动保存',
+  deleteTitle: '删除贴纸包？',
+  deleteHint: '该贴纸包将对所有人删除。已发送的贴纸仍会保留在聊天中。',
+  unavailable: '贴纸不可用',
+  offline: '请连接网络以加载贴纸。',
+  emojiFor: (n) => `第 ${n} 张贴纸的表情`,
+  removeSticker: (n) => `移除第 ${n} 张贴纸`,
+  packFull: (limit) => `一个贴纸包最多可包含 ${limit} 张贴纸。`,
+  notImage: (name) => `无法打开 ${name}。请选择 PNG、JPEG、WebP 或 GIF 图片。`,
+  tooManyPixels: (name, megapixels) => `${name} 太大。请选择不超过 ${megapixels * 100} 万像素的图片。`,
+};

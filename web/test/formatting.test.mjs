@@ -1,0 +1,69 @@
+// Formatting, spoilers, links and emoji completion. src/messages/markdown.test.ts tests the syntax.
+
+import assert from 'node:assert/strict';
+import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+
+browserTest('formatting is typed, chosen on a phone, sent offline and edited', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bob = await fixture.person('Bob', {
+    viewport: { width: 390, height: 780 },
+    hasTouch: true,
+    isMobile: true,
+    permissions: ['clipboard-read', 'clipboard-write'],
+  });
+  await fixture.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+  const button = (person, name) => person.page.getByRole('button', { name, exact: true });
+
+  await ann.writes('**Sunday**');
+  await bob.sees('Sunday');
+  ann.link.cut();
+  await ann.page.getByText('You’re offline.').waitFor();
+  await ann.writes(
+    '> Is it *safe*?\n~~No~~ Yes, see [the tides](https://tides.example/a), `tide -h` or ann@example.com',
+  );
+  await ann.begins('```sh\ntide --day *sun*\n```\n');
+  await ann.begins('Meet at ');
+  await ann.field.press('Control+b');
+  await ann.begins('noon\n');
+  ann.link.restore();
+  await bob.sees('noon');
+  assert.deepEqual(await bob.reads(/safe|--day|Meet at noon/g), ['safe', '--day', 'Meet at noon']);
+  await button(bob, 'Copy code').tap();
+  await until('tide --day *sun*', () => bob.page.evaluate(() => navigator.clipboard.readText()));
+
+  await ann.chooses('Edit', 'noon');
+  await until('Meet at **noon**', () => ann.field.inputValue());
+  await ann.writes('Meet at *noon*'); // Only the formatting changes.
+  await bob.log.getByRole('emphasis').getByText('noon').waitFor();
+
+  await bob.log.getByRole('link', { name: 'the tides' }).tap();
+  await bob.page.getByRole('dialog', { name: 'Open this link?' }).getByText('https://tides.example/a').waitFor();
+  await fixture.screenshot(bob, 'open-link');
+  await button(bob, 'Cancel').tap();
+
+  await bob.begins('It was the butler :thu');
+  await bob.page.getByRole('option', { name: 'thumbs up' }).waitFor();
+  await fixture.screenshot(bob, 'emoji-completion');
+  await bob.page.getByRole('option', { name: 'thumbs up' }).tap();
+  await until('It was the butler 👍', () => bob.field.inputValue());
+  await bob.field.evaluate((field) => field.setSelectionRange(7, 17));
+  await button(bob, 'Spoiler').tap();
+  await fixture.screenshot(bob, 'format-bar');
+  await button(bob, 'Send').tap();
+
+  await button(ann, 'Show spoiler').waitFor();
+  await ann.row('Bob').getByText('It was ░').waitFor();
+  await button(ann, 'Show spoiler').click({ button: 'right' });
+  await ann.page.getByRole('menuitem', { name: 'Reply' }).click();
+  await ann.writes('No way');
+  await bob.sees('No way');
+  assert.doesNotMatch(await ann.page.locator('body').innerText(), /butler/);
+  await ann.field.fill('Really');
+  await ann.field.selectText();
+  await fixture.screenshot(ann, 'spoiler');
+  await button(ann, 'Show spoiler').click();
+  await ann.sees('the butler');
+});

@@ -1,0 +1,125 @@
+// Sticker packs, the picker, and stickers in chats.
+
+import assert from 'node:assert/strict';
+import { crc32, deflateSync } from 'node:zlib';
+import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
+import { sampleImage, upload } from './samples.mjs';
+
+/** hugeImage returns a valid black PNG of 100 megapixels, at one bit per pixel. */
+function hugeImage() {
+  const side = 10_000;
+  const uint32 = (n) => Buffer.from(n.toString(16).padStart(8, '0'), 'hex');
+  const chunk = (type, ...data) => {
+    const body = Buffer.concat([Buffer.from(type), ...data]);
+    return Buffer.concat([uint32(body.length - 4), body, uint32(crc32(body))]);
+  };
+  const buffer = Buffer.concat([
+    Buffer.from('89504e470d0a1a0a', 'hex'),
+    chunk('IHDR', uint32(side), uint32(side), Buffer.of(1, 0, 0, 0, 0)),
+    chunk('IDAT', deflateSync(Buffer.alloc(side * (1 + side / 8)))),
+    chunk('IEND'),
+  ]);
+  return { name: 'huge.png', mimeType: 'image/png', buffer };
+}
+
+const circle = {
+  name: 'circle.svg',
+  mimeType: 'image/svg+xml',
+  buffer: Buffer.from(
+    '<svg xmlns="http://www.w3.org/2000/svg" width="2000" height="1000"><circle cx="1000" cy="500" r="480" fill="tomato"/></svg>',
+  ),
+};
+
+const dialog = ({ page }) => page.getByRole('dialog');
+const click = (within, name) => within.getByRole('button', { name, exact: true }).first().click();
+const stickersIn = (within, name) => within.getByRole('img', { name, exact: true }).locator('img');
+
+/** measure returns an image's width and height, and the alpha of its top left pixel. */
+const measure = (image) =>
+  image.evaluate(async (img) => {
+    await img.decode();
+    const context = new OffscreenCanvas(1, 1).getContext('2d');
+    context.drawImage(img, 0, 0);
+    return `${img.naturalWidth}x${img.naturalHeight} alpha ${context.getImageData(0, 0, 1, 1).data[3]}`;
+  });
+
+browserTest('a user creates a sticker pack, and another installs it from a message', async (fixture) => {
+  const phone = { viewport: { width: 390, height: 780 }, hasTouch: true };
+  const [ann, bob] = [await fixture.person('Ann', phone), await fixture.person('Bob', phone)];
+  const talk = await fixture.direct(ann, bob);
+  await ann.opens('Bob');
+  await bob.opens('Ann');
+
+  // Every built-in sticker has an image.
+  await click(ann.page, 'Stickers');
+  const builtin = dialog(ann).getByRole('region', { name: 'Kit the Fox' });
+  await until(12, () => builtin.locator('img').count());
+  await click(builtin, '👋 Sticker');
+  assert.equal(await measure(stickersIn(bob.log, '👋 Sticker')), '512x512 alpha 0');
+
+  // A bad image is reported, and does not affect the others.
+  const photo = await sampleImage('bay');
+  await click(ann.page, 'Stickers');
+  await click(dialog(ann), 'New pack');
+  await dialog(ann).getByLabel('Pack name').fill('Shapes');
+  const [chooser] = await Promise.all([ann.page.waitForEvent('filechooser'), click(dialog(ann), 'Add images')]);
+  await chooser.setFiles([circle, hugeImage(), photo]);
+  await dialog(ann).getByText('huge.png is too large').waitFor();
+  await click(dialog(ann), 'Emoji for sticker 2');
+  await dialog(ann).getByLabel('Search emoji').press('Escape');
+  await click(dialog(ann), 'Emoji for sticker 1');
+  await fixture.screenshot(ann, 'sticker-emoji');
+  await dialog(ann).getByLabel('Search emoji').fill('tomato');
+  await click(dialog(ann), 'tomato');
+  await fixture.screenshot(ann, 'sticker-editor');
+  await click(dialog(ann), 'Create');
+  const link = await dialog(ann).getByText('#/stickers/').textContent();
+  await fixture.screenshot(ann, 'sticker-own-pack');
+  await click(dialog(ann), 'Close');
+  await click(ann.page, 'Stickers');
+  await click(dialog(ann), '🍅 Sticker');
+  assert.equal(await measure(stickersIn(bob.log, '🍅 Sticker')), '512x256 alpha 0');
+
+  await click(bob.log, '🍅 Sticker');
+  await stickersIn(dialog(bob), 'Sticker').waitFor();
+  await fixture.screenshot(bob, 'sticker-pack');
+  await click(dialog(bob), 'Add stickers');
+  await stickersIn(bob.log, '👋 Sticker').click({ button: 'right' });
+  await click(bob.page, 'React with ❤️');
+  await stickersIn(bob.log, '👋 Sticker').click({ button: 'right' });
+  await bob.page.getByRole('menuitem', { name: 'Reply' }).click();
+
+  // The reply waits in the outbox while Bob is offline.
+  await click(bob.page, 'Stickers');
+  await stickersIn(dialog(bob).getByRole('region', { name: 'Shapes' }), '🍅 Sticker').waitFor();
+  await bob.goesOffline();
+  await click(dialog(bob), '🍅 Sticker');
+  await until(2, () => stickersIn(bob.log, '🍅 Sticker').count());
+  bob.link.restore();
+  await ann.log.getByRole('link', { name: '👋 Sticker' }).waitFor();
+  await until(2, () => stickersIn(ann.log, '🍅 Sticker').count());
+  await fixture.screenshot(ann, 'sticker-chat');
+  await click(bob.page, 'Stickers');
+  await stickersIn(dialog(bob).getByRole('region', { name: 'Recently used' }), '🍅 Sticker').waitFor();
+  await fixture.screenshot(bob, 'sticker-picker');
+
+  // The link opens the pack, where its creator can edit and delete it.
+  await ann.page.goto(link);
+  await click(dialog(ann), 'Edit');
+  await click(dialog(ann), 'Remove sticker 2');
+  await click(dialog(ann), 'Save');
+  await until(1, async () => (await bob.call('Stickers.List', {})).packs[0].sticker_count);
+  await click(dialog(ann), 'Delete');
+  await click(ann.page.getByRole('dialog', { name: 'Delete sticker pack?' }), 'Delete');
+  await until(1, async () => (await bob.call('Stickers.List', {})).packs.length);
+  await ann.row('🍅 Sticker').waitFor();
+
+  // An API client can send any uploaded image as a sticker, but cannot take a pack down.
+  await assert.rejects(bob.call('Stickers.TakeDown', { pack_id: 'builtin' }), /server.key/);
+  await ann.call('Messages.Send', {
+    conversation_id: talk,
+    content: { sticker: { media: await upload(ann, photo), emoji: '🌊' } },
+  });
+  await stickersIn(bob.log, '🌊 Sticker').waitFor();
+});
