@@ -1011,8 +1011,9 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\aSuspend\x12\x1b.kith.v1.SuspendUserRequest\x1a\x1c.kith.v1.SuspendUserResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12a\n" +
 	"\tReinstate\x12\x1d.kith.v1.ReinstateUserRequest\x1a\x1e.kith.v1.ReinstateUserResponse\"\x15\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x12L\n" +
 	"\x05Token\x12\x19.kith.v1.UserTokenRequest\x1a\x1a.kith.v1.UserTokenResponse\"\f\x8a\xb5\x18\b(\x01@\x01`\x01p\x06\x12L\n" +
-	"\x05ActAs\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xee\x01\n" +
-	"\x04Keys\x12K\n" +
+	"\x05ActAs\x12\x19.kith.v1.ActAsUserRequest\x1a\x1a.kith.v1.ActAsUserResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x012\xf4\x01\n" +
+	"\n" +
+	"ServerKeys\x12K\n" +
 	"\x06Create\x12\x19.kith.v1.CreateKeyRequest\x1a\x1a.kith.v1.CreateKeyResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x04(\x01@\x01\x12M\n" +
 	"\x06Revoke\x12\x19.kith.v1.RevokeKeyRequest\x1a\x1a.kith.v1.RevokeKeyResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12J\n" +
@@ -1065,18 +1066,18 @@ var file_actors_feature_backend_backend_proto_depIdxs = []int32{
 	6,  // 7: kith.v1.Users.Reinstate:input_type -> kith.v1.ReinstateUserRequest
 	8,  // 8: kith.v1.Users.Token:input_type -> kith.v1.UserTokenRequest
 	10, // 9: kith.v1.Users.ActAs:input_type -> kith.v1.ActAsUserRequest
-	12, // 10: kith.v1.Keys.Create:input_type -> kith.v1.CreateKeyRequest
-	14, // 11: kith.v1.Keys.Revoke:input_type -> kith.v1.RevokeKeyRequest
-	16, // 12: kith.v1.Keys.List:input_type -> kith.v1.ListKeysRequest
+	12, // 10: kith.v1.ServerKeys.Create:input_type -> kith.v1.CreateKeyRequest
+	14, // 11: kith.v1.ServerKeys.Revoke:input_type -> kith.v1.RevokeKeyRequest
+	16, // 12: kith.v1.ServerKeys.List:input_type -> kith.v1.ListKeysRequest
 	1,  // 13: kith.v1.Users.Create:output_type -> kith.v1.CreateUserResponse
 	3,  // 14: kith.v1.Users.Get:output_type -> kith.v1.GetUserResponse
 	5,  // 15: kith.v1.Users.Suspend:output_type -> kith.v1.SuspendUserResponse
 	7,  // 16: kith.v1.Users.Reinstate:output_type -> kith.v1.ReinstateUserResponse
 	9,  // 17: kith.v1.Users.Token:output_type -> kith.v1.UserTokenResponse
 	11, // 18: kith.v1.Users.ActAs:output_type -> kith.v1.ActAsUserResponse
-	13, // 19: kith.v1.Keys.Create:output_type -> kith.v1.CreateKeyResponse
-	15, // 20: kith.v1.Keys.Revoke:output_type -> kith.v1.RevokeKeyResponse
-	17, // 21: kith.v1.Keys.List:output_type -> kith.v1.ListKeysResponse
+	13, // 19: kith.v1.ServerKeys.Create:output_type -> kith.v1.CreateKeyResponse
+	15, // 20: kith.v1.ServerKeys.Revoke:output_type -> kith.v1.RevokeKeyResponse
+	17, // 21: kith.v1.ServerKeys.List:output_type -> kith.v1.ListKeysResponse
 	13, // [13:22] is the sub-list for method output_type
 	4,  // [4:13] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name

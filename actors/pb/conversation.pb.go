@@ -1270,6 +1270,8 @@ type Conversation struct {
 	SlowModeSeconds uint32   `protobuf:"varint,35,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages. Zero turns off slow mode.
 	HiddenThrough   uint64   `protobuf:"varint,36,opt,name=hidden_through,json=hiddenThrough,proto3" json:"hidden_through,omitempty"`         // The highest hidden_through of any member.
 	MentionedAllAt  int64    `protobuf:"varint,37,opt,name=mentioned_all_at,json=mentionedAllAt,proto3" json:"mentioned_all_at,omitempty"`    // When all members of a large group were last mentioned, in Unix milliseconds.
+	Encrypted       bool     `protobuf:"varint,38,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted. It never changes.
+	Roster          uint32   `protobuf:"varint,39,opt,name=roster,proto3" json:"roster,omitempty"`                                            // In an encrypted conversation, the version of its members and their addresses.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1580,6 +1582,20 @@ func (x *Conversation) GetHiddenThrough() uint64 {
 func (x *Conversation) GetMentionedAllAt() int64 {
 	if x != nil {
 		return x.MentionedAllAt
+	}
+	return 0
+}
+
+func (x *Conversation) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
+}
+
+func (x *Conversation) GetRoster() uint32 {
+	if x != nil {
+		return x.Roster
 	}
 	return 0
 }
@@ -2009,7 +2025,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xe7\f\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xa3\r\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2061,7 +2077,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\tassistant\x18\" \x01(\tR\tassistant\x12*\n" +
 	"\x11slow_mode_seconds\x18# \x01(\rR\x0fslowModeSeconds\x12%\n" +
 	"\x0ehidden_through\x18$ \x01(\x04R\rhiddenThrough\x12(\n" +
-	"\x10mentioned_all_at\x18% \x01(\x03R\x0ementionedAllAt\"v\n" +
+	"\x10mentioned_all_at\x18% \x01(\x03R\x0ementionedAllAt\x12\x1c\n" +
+	"\tencrypted\x18& \x01(\bR\tencrypted\x12\x1c\n" +
+	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\"v\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

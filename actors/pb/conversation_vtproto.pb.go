@@ -318,6 +318,8 @@ func (m *Conversation) CloneVT() *Conversation {
 	r.SlowModeSeconds = m.SlowModeSeconds
 	r.HiddenThrough = m.HiddenThrough
 	r.MentionedAllAt = m.MentionedAllAt
+	r.Encrypted = m.Encrypted
+	r.Roster = m.Roster
 	if rhs := m.ProtectedBy; rhs != nil {
 		tmpContainer := make([]uint32, len(rhs))
 		copy(tmpContainer, rhs)
@@ -1254,6 +1256,25 @@ func (m *Conversation) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x2
 		i--
 		dAtA[i] = 0xc2
+	}
+	if m.Roster != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Roster))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xb8
+	}
+	if m.Encrypted {
+		i--
+		if m.Encrypted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xb0
 	}
 	if m.MentionedAllAt != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MentionedAllAt))
@@ -2253,6 +2274,12 @@ func (m *Conversation) SizeVT() (n int) {
 	}
 	if m.MentionedAllAt != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.MentionedAllAt))
+	}
+	if m.Encrypted {
+		n += 3
+	}
+	if m.Roster != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Roster))
 	}
 	l = len(m.Photo)
 	if l > 0 {
@@ -5041,6 +5068,45 @@ func (m *Conversation) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.MentionedAllAt |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 38:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Encrypted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Encrypted = bool(v != 0)
+		case 39:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Roster", wireType)
+			}
+			m.Roster = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Roster |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

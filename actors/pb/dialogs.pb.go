@@ -1401,6 +1401,7 @@ type DialogJoinedRequest struct {
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	PageOf         string                 `protobuf:"bytes,5,opt,name=page_of,json=pageOf,proto3" json:"page_of,omitempty"` // As in DialogJoined.
+	Encrypted      bool                   `protobuf:"varint,6,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1461,6 +1462,13 @@ func (x *DialogJoinedRequest) GetPageOf() string {
 		return x.PageOf
 	}
 	return ""
+}
+
+func (x *DialogJoinedRequest) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
 }
 
 type DialogJoinedResponse struct {
@@ -1607,6 +1615,7 @@ type DialogSideChangedRequest struct {
 	Unaware        bool                   `protobuf:"varint,7,opt,name=unaware,proto3" json:"unaware,omitempty"` // Create no dialog, and only record that the conversation stores data about the user.
 	Silent         bool                   `protobuf:"varint,8,opt,name=silent,proto3" json:"silent,omitempty"`   // As in Dialog.
 	Asks           bool                   `protobuf:"varint,9,opt,name=asks,proto3" json:"asks,omitempty"`       // The user just made a message request, whether or not it is delivered.
+	Encrypted      bool                   `protobuf:"varint,10,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1700,6 +1709,13 @@ func (x *DialogSideChangedRequest) GetSilent() bool {
 func (x *DialogSideChangedRequest) GetAsks() bool {
 	if x != nil {
 		return x.Asks
+	}
+	return false
+}
+
+func (x *DialogSideChangedRequest) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
 	}
 	return false
 }
@@ -2611,18 +2627,19 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06unread\x18\x03 \x01(\bR\x06unread\"\x14\n" +
-	"\x12MarkUnreadResponse\"\x88\x01\n" +
+	"\x12MarkUnreadResponse\"\xa6\x01\n" +
 	"\x13DialogJoinedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x17\n" +
-	"\apage_of\x18\x05 \x01(\tR\x06pageOfJ\x04\b\x03\x10\x04\"\x16\n" +
+	"\apage_of\x18\x05 \x01(\tR\x06pageOf\x12\x1c\n" +
+	"\tencrypted\x18\x06 \x01(\bR\tencryptedJ\x04\b\x03\x10\x04\"\x16\n" +
 	"\x14DialogJoinedResponse\"g\n" +
 	"\x11DialogLeftRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x17\n" +
 	"\auser_id\x18\x03 \x01(\tR\x06userId\"\x14\n" +
-	"\x12DialogLeftResponse\"\x81\x02\n" +
+	"\x12DialogLeftResponse\"\x9f\x02\n" +
 	"\x18DialogSideChangedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x12\n" +
@@ -2632,7 +2649,9 @@ const file_actors_feature_dialogs_dialogs_proto_rawDesc = "" +
 	"\x04gone\x18\x06 \x01(\bR\x04gone\x12\x18\n" +
 	"\aunaware\x18\a \x01(\bR\aunaware\x12\x16\n" +
 	"\x06silent\x18\b \x01(\bR\x06silent\x12\x12\n" +
-	"\x04asks\x18\t \x01(\bR\x04asks\"\x1b\n" +
+	"\x04asks\x18\t \x01(\bR\x04asks\x12\x1c\n" +
+	"\tencrypted\x18\n" +
+	" \x01(\bR\tencrypted\"\x1b\n" +
 	"\x19DialogSideChangedResponse\"B\n" +
 	"\x17DialogPeerErasedRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\"\x1a\n" +

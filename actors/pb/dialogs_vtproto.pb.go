@@ -483,6 +483,7 @@ func (m *DialogJoinedRequest) CloneVT() *DialogJoinedRequest {
 	r.Seq = m.Seq
 	r.UserId = m.UserId
 	r.PageOf = m.PageOf
+	r.Encrypted = m.Encrypted
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -559,6 +560,7 @@ func (m *DialogSideChangedRequest) CloneVT() *DialogSideChangedRequest {
 	r.Unaware = m.Unaware
 	r.Silent = m.Silent
 	r.Asks = m.Asks
+	r.Encrypted = m.Encrypted
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -2146,6 +2148,16 @@ func (m *DialogJoinedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Encrypted {
+		i--
+		if m.Encrypted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
 	if len(m.PageOf) > 0 {
 		i -= len(m.PageOf)
 		copy(dAtA[i:], m.PageOf)
@@ -2318,6 +2330,16 @@ func (m *DialogSideChangedRequest) MarshalToSizedBufferVT(dAtA []byte) (int, err
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Encrypted {
+		i--
+		if m.Encrypted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
 	}
 	if m.Asks {
 		i--
@@ -3606,6 +3628,9 @@ func (m *DialogJoinedRequest) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Encrypted {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3683,6 +3708,9 @@ func (m *DialogSideChangedRequest) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Asks {
+		n += 2
+	}
+	if m.Encrypted {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -6970,6 +6998,26 @@ func (m *DialogJoinedRequest) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PageOf = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Encrypted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Encrypted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -7445,6 +7493,26 @@ func (m *DialogSideChangedRequest) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Asks = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Encrypted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Encrypted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -34,6 +34,9 @@ type CreateGroupRequest struct {
 	// Hides earlier messages from new members.
 	HistoryHidden bool     `protobuf:"varint,6,opt,name=history_hidden,json=historyHidden,proto3" json:"history_hidden,omitempty"`
 	JoinRule      JoinRule `protobuf:"varint,7,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"` // The default is INVITED.
+	// Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
+	// hides earlier messages from new members, and cannot be public.
+	Encrypted     bool `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -122,6 +125,13 @@ func (x *CreateGroupRequest) GetJoinRule() JoinRule {
 		return x.JoinRule
 	}
 	return JoinRule_JOIN_RULE_UNSPECIFIED
+}
+
+func (x *CreateGroupRequest) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
 }
 
 type CreateGroupResponse struct {
@@ -277,6 +287,7 @@ type GetGroupResponse struct {
 	OriginalsKeptMs int64  `protobuf:"varint,20,opt,name=originals_kept_ms,json=originalsKeptMs,proto3" json:"originals_kept_ms,omitempty"`
 	TribeId         uint64 `protobuf:"varint,21,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"`                           // The tribe that the group belongs to, or zero.
 	SlowModeSeconds uint32 `protobuf:"varint,31,opt,name=slow_mode_seconds,json=slowModeSeconds,proto3" json:"slow_mode_seconds,omitempty"` // The minimum time between a member's messages, or zero if slow mode is off.
+	Encrypted       bool   `protobuf:"varint,28,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -477,6 +488,13 @@ func (x *GetGroupResponse) GetSlowModeSeconds() uint32 {
 		return x.SlowModeSeconds
 	}
 	return 0
+}
+
+func (x *GetGroupResponse) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
 }
 
 type GroupActivityRequest struct {
@@ -4707,7 +4725,7 @@ var File_actors_feature_groups_groups_proto protoreflect.FileDescriptor
 
 const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\n" +
-	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xbd\x02\n" +
+	"\"actors/feature/groups/groups.proto\x12\akith.v1\x1a\"actors/conversation/activity.proto\x1a&actors/conversation/conversation.proto\x1a&actors/feature/groups/moderation.proto\x1a\x17actors/pb/options.proto\"\xdb\x02\n" +
 	"\x12CreateGroupRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
@@ -4717,7 +4735,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\buser_ids\x18\x04 \x03(\tR\auserIds\x126\n" +
 	"\vpermissions\x18\x05 \x01(\v2\x14.kith.v1.PermissionsR\vpermissions\x12%\n" +
 	"\x0ehistory_hidden\x18\x06 \x01(\bR\rhistoryHidden\x12.\n" +
-	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\"\x8d\x01\n" +
+	"\tjoin_rule\x18\a \x01(\x0e2\x11.kith.v1.JoinRuleR\bjoinRule\x12\x1c\n" +
+	"\tencrypted\x18\b \x01(\bR\tencrypted\"\x8d\x01\n" +
 	"\x13CreateGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x19\n" +
 	"\buser_ids\x18\x02 \x03(\tR\auserIds\x12\x18\n" +
@@ -4725,7 +4744,7 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\ainvited\x18\x04 \x03(\tR\ainvited\"N\n" +
 	"\x0fGetGroupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
-	"\x04link\x18\x02 \x01(\tR\x04link\"\xec\x06\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\"\x8a\a\n" +
 	"\x10GetGroupResponse\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4754,7 +4773,8 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"\trequested\x18\x13 \x01(\bR\trequested\x12*\n" +
 	"\x11originals_kept_ms\x18\x14 \x01(\x03R\x0foriginalsKeptMs\x12\x19\n" +
 	"\btribe_id\x18\x15 \x01(\x04R\atribeId\x12*\n" +
-	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSecondsJ\x04\b\r\x10\x0e\"m\n" +
+	"\x11slow_mode_seconds\x18\x1f \x01(\rR\x0fslowModeSeconds\x12\x1c\n" +
+	"\tencrypted\x18\x1c \x01(\bR\tencryptedJ\x04\b\r\x10\x0e\"m\n" +
 	"\x14GroupActivityRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x16\n" +

@@ -175,7 +175,7 @@ func (x Generated_Ending) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Generated_Ending.Descriptor instead.
 func (Generated_Ending) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55, 0}
 }
 
 type SendRequest struct {
@@ -2182,6 +2182,7 @@ type Content struct {
 	//	*Content_Live
 	//	*Content_Post
 	//	*Content_SharedPost
+	//	*Content_Encrypted
 	Type          isContent_Type `protobuf_oneof:"type"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2350,6 +2351,15 @@ func (x *Content) GetSharedPost() *SharedPost {
 	return nil
 }
 
+func (x *Content) GetEncrypted() *Encrypted {
+	if x != nil {
+		if x, ok := x.Type.(*Content_Encrypted); ok {
+			return x.Encrypted
+		}
+	}
+	return nil
+}
+
 type isContent_Type interface {
 	isContent_Type()
 }
@@ -2410,6 +2420,10 @@ type Content_SharedPost struct {
 	SharedPost *SharedPost `protobuf:"bytes,15,opt,name=shared_post,json=sharedPost,proto3,oneof"`
 }
 
+type Content_Encrypted struct {
+	Encrypted *Encrypted `protobuf:"bytes,16,opt,name=encrypted,proto3,oneof"`
+}
+
 func (*Content_Text) isContent_Type() {}
 
 func (*Content_Image) isContent_Type() {}
@@ -2438,6 +2452,80 @@ func (*Content_Post) isContent_Type() {}
 
 func (*Content_SharedPost) isContent_Type() {}
 
+func (*Content_Encrypted) isContent_Type() {}
+
+// Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide.
+type Encrypted struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The Megolm message as JSON, at most 32 KiB. The server erases it once all devices have stored it.
+	Ciphertext string `protobuf:"bytes,1,opt,name=ciphertext,proto3" json:"ciphertext,omitempty"`
+	// The version of the roster that the message was encrypted for. If it is outdated, sending fails with
+	// `roster_changed`.
+	Roster        uint32 `protobuf:"varint,2,opt,name=roster,proto3" json:"roster,omitempty"`
+	Commitment    []byte `protobuf:"bytes,3,opt,name=commitment,proto3" json:"commitment,omitempty"` // The 32-byte HMAC-SHA-256 of the payload. See Encryption.Verify.
+	Quiet         bool   `protobuf:"varint,4,opt,name=quiet,proto3" json:"quiet,omitempty"`          // Marks an edit or a reaction, which is neither counted as unread nor pushed.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Encrypted) Reset() {
+	*x = Encrypted{}
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Encrypted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Encrypted) ProtoMessage() {}
+
+func (x *Encrypted) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Encrypted.ProtoReflect.Descriptor instead.
+func (*Encrypted) Descriptor() ([]byte, []int) {
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *Encrypted) GetCiphertext() string {
+	if x != nil {
+		return x.Ciphertext
+	}
+	return ""
+}
+
+func (x *Encrypted) GetRoster() uint32 {
+	if x != nil {
+		return x.Roster
+	}
+	return 0
+}
+
+func (x *Encrypted) GetCommitment() []byte {
+	if x != nil {
+		return x.Commitment
+	}
+	return nil
+}
+
+func (x *Encrypted) GetQuiet() bool {
+	if x != nil {
+		return x.Quiet
+	}
+	return false
+}
+
 type Text struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Text     string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -2451,7 +2539,7 @@ type Text struct {
 
 func (x *Text) Reset() {
 	*x = Text{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2551,7 @@ func (x *Text) String() string {
 func (*Text) ProtoMessage() {}
 
 func (x *Text) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[36]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2564,7 @@ func (x *Text) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Text.ProtoReflect.Descriptor instead.
 func (*Text) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Text) GetText() string {
@@ -2517,7 +2605,7 @@ type TextEntity struct {
 
 func (x *TextEntity) Reset() {
 	*x = TextEntity{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2529,7 +2617,7 @@ func (x *TextEntity) String() string {
 func (*TextEntity) ProtoMessage() {}
 
 func (x *TextEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[37]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2542,7 +2630,7 @@ func (x *TextEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextEntity.ProtoReflect.Descriptor instead.
 func (*TextEntity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TextEntity) GetType() string {
@@ -2586,7 +2674,7 @@ type Media struct {
 
 func (x *Media) Reset() {
 	*x = Media{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2686,7 @@ func (x *Media) String() string {
 func (*Media) ProtoMessage() {}
 
 func (x *Media) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[38]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2699,7 @@ func (x *Media) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Media.ProtoReflect.Descriptor instead.
 func (*Media) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Media) GetRef() string {
@@ -2649,7 +2737,7 @@ type Image struct {
 
 func (x *Image) Reset() {
 	*x = Image{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2749,7 @@ func (x *Image) String() string {
 func (*Image) ProtoMessage() {}
 
 func (x *Image) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[39]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2762,7 @@ func (x *Image) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Image.ProtoReflect.Descriptor instead.
 func (*Image) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Image) GetMedia() *Media {
@@ -2730,7 +2818,7 @@ type Voice struct {
 
 func (x *Voice) Reset() {
 	*x = Voice{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2830,7 @@ func (x *Voice) String() string {
 func (*Voice) ProtoMessage() {}
 
 func (x *Voice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[40]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2843,7 @@ func (x *Voice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voice.ProtoReflect.Descriptor instead.
 func (*Voice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Voice) GetMedia() *Media {
@@ -2793,7 +2881,7 @@ type Video struct {
 
 func (x *Video) Reset() {
 	*x = Video{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2805,7 +2893,7 @@ func (x *Video) String() string {
 func (*Video) ProtoMessage() {}
 
 func (x *Video) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[41]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +2906,7 @@ func (x *Video) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Video.ProtoReflect.Descriptor instead.
 func (*Video) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Video) GetMedia() *Media {
@@ -2874,7 +2962,7 @@ type Album struct {
 
 func (x *Album) Reset() {
 	*x = Album{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +2974,7 @@ func (x *Album) String() string {
 func (*Album) ProtoMessage() {}
 
 func (x *Album) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[42]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +2987,7 @@ func (x *Album) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album.ProtoReflect.Descriptor instead.
 func (*Album) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Album) GetItems() []*Album_Item {
@@ -2930,7 +3018,7 @@ type Post struct {
 
 func (x *Post) Reset() {
 	*x = Post{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3030,7 @@ func (x *Post) String() string {
 func (*Post) ProtoMessage() {}
 
 func (x *Post) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[43]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3043,7 @@ func (x *Post) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Post.ProtoReflect.Descriptor instead.
 func (*Post) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Post) GetText() *Text {
@@ -2991,7 +3079,7 @@ type SharedPost struct {
 
 func (x *SharedPost) Reset() {
 	*x = SharedPost{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3003,7 +3091,7 @@ func (x *SharedPost) String() string {
 func (*SharedPost) ProtoMessage() {}
 
 func (x *SharedPost) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[44]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3016,7 +3104,7 @@ func (x *SharedPost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedPost.ProtoReflect.Descriptor instead.
 func (*SharedPost) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SharedPost) GetConversationId() uint64 {
@@ -3044,7 +3132,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3144,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[45]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3157,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *File) GetMedia() *Media {
@@ -3106,7 +3194,7 @@ type Sticker struct {
 
 func (x *Sticker) Reset() {
 	*x = Sticker{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3206,7 @@ func (x *Sticker) String() string {
 func (*Sticker) ProtoMessage() {}
 
 func (x *Sticker) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[46]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3219,7 @@ func (x *Sticker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sticker.ProtoReflect.Descriptor instead.
 func (*Sticker) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Sticker) GetMedia() *Media {
@@ -3171,7 +3259,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3271,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[47]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3284,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Link) GetUrl() string {
@@ -3260,7 +3348,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3360,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[48]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3373,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Location) GetLatitude() float64 {
@@ -3328,7 +3416,7 @@ type LiveLocation struct {
 
 func (x *LiveLocation) Reset() {
 	*x = LiveLocation{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3340,7 +3428,7 @@ func (x *LiveLocation) String() string {
 func (*LiveLocation) ProtoMessage() {}
 
 func (x *LiveLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[49]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3353,7 +3441,7 @@ func (x *LiveLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiveLocation.ProtoReflect.Descriptor instead.
 func (*LiveLocation) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LiveLocation) GetSeconds() uint32 {
@@ -3375,7 +3463,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3475,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[50]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3488,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Contact) GetName() string {
@@ -3435,7 +3523,7 @@ type Custom struct {
 
 func (x *Custom) Reset() {
 	*x = Custom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3535,7 @@ func (x *Custom) String() string {
 func (*Custom) ProtoMessage() {}
 
 func (x *Custom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[51]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3548,7 @@ func (x *Custom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Custom.ProtoReflect.Descriptor instead.
 func (*Custom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Custom) GetType() string {
@@ -3492,7 +3580,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3504,7 +3592,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[52]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3517,7 +3605,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Forwarded) GetBy() string {
@@ -3571,7 +3659,7 @@ type MessageSent struct {
 
 func (x *MessageSent) Reset() {
 	*x = MessageSent{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3671,7 @@ func (x *MessageSent) String() string {
 func (*MessageSent) ProtoMessage() {}
 
 func (x *MessageSent) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[53]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3684,7 @@ func (x *MessageSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageSent.ProtoReflect.Descriptor instead.
 func (*MessageSent) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MessageSent) GetContent() *Content {
@@ -3713,7 +3801,7 @@ type Generated struct {
 
 func (x *Generated) Reset() {
 	*x = Generated{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3725,7 +3813,7 @@ func (x *Generated) String() string {
 func (*Generated) ProtoMessage() {}
 
 func (x *Generated) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[54]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3738,7 +3826,7 @@ func (x *Generated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generated.ProtoReflect.Descriptor instead.
 func (*Generated) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Generated) GetProvider() string {
@@ -3801,7 +3889,7 @@ type ForwardedCopies struct {
 
 func (x *ForwardedCopies) Reset() {
 	*x = ForwardedCopies{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3813,7 +3901,7 @@ func (x *ForwardedCopies) String() string {
 func (*ForwardedCopies) ProtoMessage() {}
 
 func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[55]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3826,7 +3914,7 @@ func (x *ForwardedCopies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopies.ProtoReflect.Descriptor instead.
 func (*ForwardedCopies) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ForwardedCopies) GetCopies() []*ForwardedCopy {
@@ -3846,7 +3934,7 @@ type ForwardedCopy struct {
 
 func (x *ForwardedCopy) Reset() {
 	*x = ForwardedCopy{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3858,7 +3946,7 @@ func (x *ForwardedCopy) String() string {
 func (*ForwardedCopy) ProtoMessage() {}
 
 func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[56]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3871,7 +3959,7 @@ func (x *ForwardedCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedCopy.ProtoReflect.Descriptor instead.
 func (*ForwardedCopy) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ForwardedCopy) GetConversationId() uint64 {
@@ -3899,7 +3987,7 @@ type ForwardedFrom struct {
 
 func (x *ForwardedFrom) Reset() {
 	*x = ForwardedFrom{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3911,7 +3999,7 @@ func (x *ForwardedFrom) String() string {
 func (*ForwardedFrom) ProtoMessage() {}
 
 func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[57]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3924,7 +4012,7 @@ func (x *ForwardedFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedFrom.ProtoReflect.Descriptor instead.
 func (*ForwardedFrom) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ForwardedFrom) GetConversationId() uint64 {
@@ -3953,7 +4041,7 @@ type ForwardingEnded struct {
 
 func (x *ForwardingEnded) Reset() {
 	*x = ForwardingEnded{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4053,7 @@ func (x *ForwardingEnded) String() string {
 func (*ForwardingEnded) ProtoMessage() {}
 
 func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[58]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4066,7 @@ func (x *ForwardingEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardingEnded.ProtoReflect.Descriptor instead.
 func (*ForwardingEnded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ForwardingEnded) GetFrom() uint64 {
@@ -4008,7 +4096,7 @@ type MessageEdited struct {
 
 func (x *MessageEdited) Reset() {
 	*x = MessageEdited{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4020,7 +4108,7 @@ func (x *MessageEdited) String() string {
 func (*MessageEdited) ProtoMessage() {}
 
 func (x *MessageEdited) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[59]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4033,7 +4121,7 @@ func (x *MessageEdited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageEdited.ProtoReflect.Descriptor instead.
 func (*MessageEdited) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MessageEdited) GetSeq() uint64 {
@@ -4061,7 +4149,7 @@ type MessageRevoked struct {
 
 func (x *MessageRevoked) Reset() {
 	*x = MessageRevoked{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4073,7 +4161,7 @@ func (x *MessageRevoked) String() string {
 func (*MessageRevoked) ProtoMessage() {}
 
 func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[60]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4086,7 +4174,7 @@ func (x *MessageRevoked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRevoked.ProtoReflect.Descriptor instead.
 func (*MessageRevoked) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MessageRevoked) GetSeq() uint64 {
@@ -4099,16 +4187,18 @@ func (x *MessageRevoked) GetSeq() uint64 {
 // MessagesExpired is sent to a conversation's members when messages expire or the history is cleared.
 // Clients must delete the messages with seqs from `from` to `through`, inclusive.
 type MessagesExpired struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
-	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	From    uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	Through uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	// Only the server's record of encrypted messages has expired. Clients keep their decrypted copies.
+	MetadataOnly  bool `protobuf:"varint,3,opt,name=metadata_only,json=metadataOnly,proto3" json:"metadata_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MessagesExpired) Reset() {
 	*x = MessagesExpired{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4120,7 +4210,7 @@ func (x *MessagesExpired) String() string {
 func (*MessagesExpired) ProtoMessage() {}
 
 func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[61]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4133,7 +4223,7 @@ func (x *MessagesExpired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessagesExpired.ProtoReflect.Descriptor instead.
 func (*MessagesExpired) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MessagesExpired) GetFrom() uint64 {
@@ -4150,6 +4240,13 @@ func (x *MessagesExpired) GetThrough() uint64 {
 	return 0
 }
 
+func (x *MessagesExpired) GetMetadataOnly() bool {
+	if x != nil {
+		return x.MetadataOnly
+	}
+	return false
+}
+
 type Album_Item struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Type:
@@ -4163,7 +4260,7 @@ type Album_Item struct {
 
 func (x *Album_Item) Reset() {
 	*x = Album_Item{}
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4175,7 +4272,7 @@ func (x *Album_Item) String() string {
 func (*Album_Item) ProtoMessage() {}
 
 func (x *Album_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_messages_messages_proto_msgTypes[62]
+	mi := &file_actors_feature_messages_messages_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4188,7 +4285,7 @@ func (x *Album_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Album_Item.ProtoReflect.Descriptor instead.
 func (*Album_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{42, 0}
+	return file_actors_feature_messages_messages_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *Album_Item) GetType() isAlbum_Item_Type {
@@ -4373,7 +4470,7 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"moreBefore\x12\x1d\n" +
 	"\n" +
 	"more_after\x18\x03 \x01(\bR\tmoreAfter\x12\x15\n" +
-	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\xe8\x04\n" +
+	"\x06at_seq\x18\x04 \x01(\x04R\x05atSeq\"\x9c\x05\n" +
 	"\aContent\x12#\n" +
 	"\x04text\x18\x01 \x01(\v2\r.kith.v1.TextH\x00R\x04text\x12&\n" +
 	"\x05image\x18\x02 \x01(\v2\x0e.kith.v1.ImageH\x00R\x05image\x12&\n" +
@@ -4390,8 +4487,18 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x04live\x18\r \x01(\v2\x15.kith.v1.LiveLocationH\x00R\x04live\x12#\n" +
 	"\x04post\x18\x0e \x01(\v2\r.kith.v1.PostH\x00R\x04post\x126\n" +
 	"\vshared_post\x18\x0f \x01(\v2\x13.kith.v1.SharedPostH\x00R\n" +
-	"sharedPostB\x06\n" +
-	"\x04typeJ\x04\b\v\x10\f\"t\n" +
+	"sharedPost\x122\n" +
+	"\tencrypted\x18\x10 \x01(\v2\x12.kith.v1.EncryptedH\x00R\tencryptedB\x06\n" +
+	"\x04typeJ\x04\b\v\x10\f\"y\n" +
+	"\tEncrypted\x12\x1e\n" +
+	"\n" +
+	"ciphertext\x18\x01 \x01(\tR\n" +
+	"ciphertext\x12\x16\n" +
+	"\x06roster\x18\x02 \x01(\rR\x06roster\x12\x1e\n" +
+	"\n" +
+	"commitment\x18\x03 \x01(\fR\n" +
+	"commitment\x12\x14\n" +
+	"\x05quiet\x18\x04 \x01(\bR\x05quiet\"t\n" +
 	"\x04Text\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12/\n" +
 	"\bentities\x18\x02 \x03(\v2\x13.kith.v1.TextEntityR\bentities\x12'\n" +
@@ -4539,10 +4646,11 @@ const file_actors_feature_messages_messages_proto_rawDesc = "" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x127\n" +
 	"\amessage\x18\x02 \x01(\v2\x14.kith.v1.MessageSentB\a\xa2\xb5\x18\x03seqR\amessage:\f\x92\xb5\x18\b\b\x11\x10\x02\x18\x01 \x01\"0\n" +
 	"\x0eMessageRevoked\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"M\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\f\x92\xb5\x18\b\b\x12\x10\x02\x18\x01 \x01\"r\n" +
 	"\x0fMessagesExpired\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x87\f\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\x12#\n" +
+	"\rmetadata_only\x18\x03 \x01(\bR\fmetadataOnly:\f\x92\xb5\x18\b\b\x13\x10\x02\x18\x01 \x012\x87\f\n" +
 	"\bMessages\x12P\n" +
 	"\x04Send\x12\x14.kith.v1.SendRequest\x1a\x15.kith.v1.SendResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x04\x12N\n" +
 	"\x04Edit\x12\x14.kith.v1.EditRequest\x1a\x15.kith.v1.EditResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12X\n" +
@@ -4574,7 +4682,7 @@ func file_actors_feature_messages_messages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_messages_messages_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_actors_feature_messages_messages_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(Readers_Kind)(0),                // 0: kith.v1.Readers.Kind
 	(Generated_Ending)(0),            // 1: kith.v1.Generated.Ending
@@ -4614,34 +4722,35 @@ var file_actors_feature_messages_messages_proto_goTypes = []any{
 	(*HistoryRequest)(nil),           // 35: kith.v1.HistoryRequest
 	(*HistoryResponse)(nil),          // 36: kith.v1.HistoryResponse
 	(*Content)(nil),                  // 37: kith.v1.Content
-	(*Text)(nil),                     // 38: kith.v1.Text
-	(*TextEntity)(nil),               // 39: kith.v1.TextEntity
-	(*Media)(nil),                    // 40: kith.v1.Media
-	(*Image)(nil),                    // 41: kith.v1.Image
-	(*Voice)(nil),                    // 42: kith.v1.Voice
-	(*Video)(nil),                    // 43: kith.v1.Video
-	(*Album)(nil),                    // 44: kith.v1.Album
-	(*Post)(nil),                     // 45: kith.v1.Post
-	(*SharedPost)(nil),               // 46: kith.v1.SharedPost
-	(*File)(nil),                     // 47: kith.v1.File
-	(*Sticker)(nil),                  // 48: kith.v1.Sticker
-	(*Link)(nil),                     // 49: kith.v1.Link
-	(*Location)(nil),                 // 50: kith.v1.Location
-	(*LiveLocation)(nil),             // 51: kith.v1.LiveLocation
-	(*Contact)(nil),                  // 52: kith.v1.Contact
-	(*Custom)(nil),                   // 53: kith.v1.Custom
-	(*Forwarded)(nil),                // 54: kith.v1.Forwarded
-	(*MessageSent)(nil),              // 55: kith.v1.MessageSent
-	(*Generated)(nil),                // 56: kith.v1.Generated
-	(*ForwardedCopies)(nil),          // 57: kith.v1.ForwardedCopies
-	(*ForwardedCopy)(nil),            // 58: kith.v1.ForwardedCopy
-	(*ForwardedFrom)(nil),            // 59: kith.v1.ForwardedFrom
-	(*ForwardingEnded)(nil),          // 60: kith.v1.ForwardingEnded
-	(*MessageEdited)(nil),            // 61: kith.v1.MessageEdited
-	(*MessageRevoked)(nil),           // 62: kith.v1.MessageRevoked
-	(*MessagesExpired)(nil),          // 63: kith.v1.MessagesExpired
-	(*Album_Item)(nil),               // 64: kith.v1.Album.Item
-	(*Event)(nil),                    // 65: kith.v1.Event
+	(*Encrypted)(nil),                // 38: kith.v1.Encrypted
+	(*Text)(nil),                     // 39: kith.v1.Text
+	(*TextEntity)(nil),               // 40: kith.v1.TextEntity
+	(*Media)(nil),                    // 41: kith.v1.Media
+	(*Image)(nil),                    // 42: kith.v1.Image
+	(*Voice)(nil),                    // 43: kith.v1.Voice
+	(*Video)(nil),                    // 44: kith.v1.Video
+	(*Album)(nil),                    // 45: kith.v1.Album
+	(*Post)(nil),                     // 46: kith.v1.Post
+	(*SharedPost)(nil),               // 47: kith.v1.SharedPost
+	(*File)(nil),                     // 48: kith.v1.File
+	(*Sticker)(nil),                  // 49: kith.v1.Sticker
+	(*Link)(nil),                     // 50: kith.v1.Link
+	(*Location)(nil),                 // 51: kith.v1.Location
+	(*LiveLocation)(nil),             // 52: kith.v1.LiveLocation
+	(*Contact)(nil),                  // 53: kith.v1.Contact
+	(*Custom)(nil),                   // 54: kith.v1.Custom
+	(*Forwarded)(nil),                // 55: kith.v1.Forwarded
+	(*MessageSent)(nil),              // 56: kith.v1.MessageSent
+	(*Generated)(nil),                // 57: kith.v1.Generated
+	(*ForwardedCopies)(nil),          // 58: kith.v1.ForwardedCopies
+	(*ForwardedCopy)(nil),            // 59: kith.v1.ForwardedCopy
+	(*ForwardedFrom)(nil),            // 60: kith.v1.ForwardedFrom
+	(*ForwardingEnded)(nil),          // 61: kith.v1.ForwardingEnded
+	(*MessageEdited)(nil),            // 62: kith.v1.MessageEdited
+	(*MessageRevoked)(nil),           // 63: kith.v1.MessageRevoked
+	(*MessagesExpired)(nil),          // 64: kith.v1.MessagesExpired
+	(*Album_Item)(nil),               // 65: kith.v1.Album.Item
+	(*Event)(nil),                    // 66: kith.v1.Event
 }
 var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	37, // 0: kith.v1.SendRequest.content:type_name -> kith.v1.Content
@@ -4650,84 +4759,85 @@ var file_actors_feature_messages_messages_proto_depIdxs = []int32{
 	0,  // 3: kith.v1.Readers.kind:type_name -> kith.v1.Readers.Kind
 	10, // 4: kith.v1.ReadForForwardResponse.messages:type_name -> kith.v1.ForwardedMessage
 	37, // 5: kith.v1.ForwardedMessage.content:type_name -> kith.v1.Content
-	54, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
-	56, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
-	58, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
+	55, // 6: kith.v1.ForwardedMessage.forwarded:type_name -> kith.v1.Forwarded
+	57, // 7: kith.v1.ForwardedMessage.generated:type_name -> kith.v1.Generated
+	59, // 8: kith.v1.RecordCopiesRequest.copies:type_name -> kith.v1.ForwardedCopy
 	37, // 9: kith.v1.EditRequest.content:type_name -> kith.v1.Content
-	65, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
-	38, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
-	41, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
-	42, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
-	43, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
-	47, // 15: kith.v1.Content.file:type_name -> kith.v1.File
-	48, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
-	49, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
-	50, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
-	52, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
-	53, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
-	44, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
-	51, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
-	45, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
-	46, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
-	39, // 25: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
-	49, // 26: kith.v1.Text.preview:type_name -> kith.v1.Link
-	40, // 27: kith.v1.Image.media:type_name -> kith.v1.Media
-	40, // 28: kith.v1.Voice.media:type_name -> kith.v1.Media
-	40, // 29: kith.v1.Video.media:type_name -> kith.v1.Media
-	41, // 30: kith.v1.Video.poster:type_name -> kith.v1.Image
-	64, // 31: kith.v1.Album.items:type_name -> kith.v1.Album.Item
-	38, // 32: kith.v1.Post.text:type_name -> kith.v1.Text
-	64, // 33: kith.v1.Post.items:type_name -> kith.v1.Album.Item
-	49, // 34: kith.v1.Post.link:type_name -> kith.v1.Link
-	40, // 35: kith.v1.File.media:type_name -> kith.v1.Media
-	40, // 36: kith.v1.Sticker.media:type_name -> kith.v1.Media
-	40, // 37: kith.v1.Link.media:type_name -> kith.v1.Media
-	37, // 38: kith.v1.MessageSent.content:type_name -> kith.v1.Content
-	55, // 39: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
-	54, // 40: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
-	56, // 41: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
-	1,  // 42: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
-	58, // 43: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
-	55, // 44: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
-	41, // 45: kith.v1.Album.Item.image:type_name -> kith.v1.Image
-	43, // 46: kith.v1.Album.Item.video:type_name -> kith.v1.Video
-	2,  // 47: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
-	23, // 48: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
-	25, // 49: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
-	29, // 50: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
-	31, // 51: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
-	33, // 52: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
-	6,  // 53: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
-	8,  // 54: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
-	11, // 55: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
-	13, // 56: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
-	15, // 57: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
-	17, // 58: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
-	19, // 59: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
-	21, // 60: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
-	27, // 61: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
-	35, // 62: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
-	4,  // 63: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
-	24, // 64: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
-	26, // 65: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
-	30, // 66: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
-	32, // 67: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
-	34, // 68: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
-	7,  // 69: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
-	9,  // 70: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
-	12, // 71: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
-	14, // 72: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
-	16, // 73: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
-	18, // 74: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
-	20, // 75: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
-	22, // 76: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
-	28, // 77: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
-	36, // 78: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
-	63, // [63:79] is the sub-list for method output_type
-	47, // [47:63] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	66, // 10: kith.v1.HistoryResponse.events:type_name -> kith.v1.Event
+	39, // 11: kith.v1.Content.text:type_name -> kith.v1.Text
+	42, // 12: kith.v1.Content.image:type_name -> kith.v1.Image
+	43, // 13: kith.v1.Content.voice:type_name -> kith.v1.Voice
+	44, // 14: kith.v1.Content.video:type_name -> kith.v1.Video
+	48, // 15: kith.v1.Content.file:type_name -> kith.v1.File
+	49, // 16: kith.v1.Content.sticker:type_name -> kith.v1.Sticker
+	50, // 17: kith.v1.Content.link:type_name -> kith.v1.Link
+	51, // 18: kith.v1.Content.location:type_name -> kith.v1.Location
+	53, // 19: kith.v1.Content.contact:type_name -> kith.v1.Contact
+	54, // 20: kith.v1.Content.custom:type_name -> kith.v1.Custom
+	45, // 21: kith.v1.Content.album:type_name -> kith.v1.Album
+	52, // 22: kith.v1.Content.live:type_name -> kith.v1.LiveLocation
+	46, // 23: kith.v1.Content.post:type_name -> kith.v1.Post
+	47, // 24: kith.v1.Content.shared_post:type_name -> kith.v1.SharedPost
+	38, // 25: kith.v1.Content.encrypted:type_name -> kith.v1.Encrypted
+	40, // 26: kith.v1.Text.entities:type_name -> kith.v1.TextEntity
+	50, // 27: kith.v1.Text.preview:type_name -> kith.v1.Link
+	41, // 28: kith.v1.Image.media:type_name -> kith.v1.Media
+	41, // 29: kith.v1.Voice.media:type_name -> kith.v1.Media
+	41, // 30: kith.v1.Video.media:type_name -> kith.v1.Media
+	42, // 31: kith.v1.Video.poster:type_name -> kith.v1.Image
+	65, // 32: kith.v1.Album.items:type_name -> kith.v1.Album.Item
+	39, // 33: kith.v1.Post.text:type_name -> kith.v1.Text
+	65, // 34: kith.v1.Post.items:type_name -> kith.v1.Album.Item
+	50, // 35: kith.v1.Post.link:type_name -> kith.v1.Link
+	41, // 36: kith.v1.File.media:type_name -> kith.v1.Media
+	41, // 37: kith.v1.Sticker.media:type_name -> kith.v1.Media
+	41, // 38: kith.v1.Link.media:type_name -> kith.v1.Media
+	37, // 39: kith.v1.MessageSent.content:type_name -> kith.v1.Content
+	56, // 40: kith.v1.MessageSent.replied:type_name -> kith.v1.MessageSent
+	55, // 41: kith.v1.MessageSent.forwarded:type_name -> kith.v1.Forwarded
+	57, // 42: kith.v1.MessageSent.generated:type_name -> kith.v1.Generated
+	1,  // 43: kith.v1.Generated.ending:type_name -> kith.v1.Generated.Ending
+	59, // 44: kith.v1.ForwardedCopies.copies:type_name -> kith.v1.ForwardedCopy
+	56, // 45: kith.v1.MessageEdited.message:type_name -> kith.v1.MessageSent
+	42, // 46: kith.v1.Album.Item.image:type_name -> kith.v1.Image
+	44, // 47: kith.v1.Album.Item.video:type_name -> kith.v1.Video
+	2,  // 48: kith.v1.Messages.Send:input_type -> kith.v1.SendRequest
+	23, // 49: kith.v1.Messages.Edit:input_type -> kith.v1.EditRequest
+	25, // 50: kith.v1.Messages.Revoke:input_type -> kith.v1.RevokeRequest
+	29, // 51: kith.v1.Messages.Delete:input_type -> kith.v1.DeleteRequest
+	31, // 52: kith.v1.Messages.ClearHistory:input_type -> kith.v1.ClearHistoryRequest
+	33, // 53: kith.v1.Messages.EraseClearedPage:input_type -> kith.v1.EraseClearedPageRequest
+	6,  // 54: kith.v1.Messages.Forward:input_type -> kith.v1.ForwardRequest
+	8,  // 55: kith.v1.Messages.ReadForForward:input_type -> kith.v1.ReadForForwardRequest
+	11, // 56: kith.v1.Messages.IsProtected:input_type -> kith.v1.IsProtectedRequest
+	13, // 57: kith.v1.Messages.MayAttribute:input_type -> kith.v1.MayAttributeRequest
+	15, // 58: kith.v1.Messages.RecordCopies:input_type -> kith.v1.RecordCopiesRequest
+	17, // 59: kith.v1.Messages.RevokeCopies:input_type -> kith.v1.RevokeCopiesRequest
+	19, // 60: kith.v1.Messages.RevokeCopiesPage:input_type -> kith.v1.RevokeCopiesPageRequest
+	21, // 61: kith.v1.Messages.EraseCopiesPage:input_type -> kith.v1.EraseCopiesPageRequest
+	27, // 62: kith.v1.Messages.Limits:input_type -> kith.v1.MessageLimitsRequest
+	35, // 63: kith.v1.Messages.History:input_type -> kith.v1.HistoryRequest
+	4,  // 64: kith.v1.Messages.Send:output_type -> kith.v1.SendResponse
+	24, // 65: kith.v1.Messages.Edit:output_type -> kith.v1.EditResponse
+	26, // 66: kith.v1.Messages.Revoke:output_type -> kith.v1.RevokeResponse
+	30, // 67: kith.v1.Messages.Delete:output_type -> kith.v1.DeleteResponse
+	32, // 68: kith.v1.Messages.ClearHistory:output_type -> kith.v1.ClearHistoryResponse
+	34, // 69: kith.v1.Messages.EraseClearedPage:output_type -> kith.v1.EraseClearedPageResponse
+	7,  // 70: kith.v1.Messages.Forward:output_type -> kith.v1.ForwardResponse
+	9,  // 71: kith.v1.Messages.ReadForForward:output_type -> kith.v1.ReadForForwardResponse
+	12, // 72: kith.v1.Messages.IsProtected:output_type -> kith.v1.IsProtectedResponse
+	14, // 73: kith.v1.Messages.MayAttribute:output_type -> kith.v1.MayAttributeResponse
+	16, // 74: kith.v1.Messages.RecordCopies:output_type -> kith.v1.RecordCopiesResponse
+	18, // 75: kith.v1.Messages.RevokeCopies:output_type -> kith.v1.RevokeCopiesResponse
+	20, // 76: kith.v1.Messages.RevokeCopiesPage:output_type -> kith.v1.RevokeCopiesPageResponse
+	22, // 77: kith.v1.Messages.EraseCopiesPage:output_type -> kith.v1.EraseCopiesPageResponse
+	28, // 78: kith.v1.Messages.Limits:output_type -> kith.v1.MessageLimitsResponse
+	36, // 79: kith.v1.Messages.History:output_type -> kith.v1.HistoryResponse
+	64, // [64:80] is the sub-list for method output_type
+	48, // [48:64] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_messages_messages_proto_init() }
@@ -4758,8 +4868,9 @@ func file_actors_feature_messages_messages_proto_init() {
 		(*Content_Live)(nil),
 		(*Content_Post)(nil),
 		(*Content_SharedPost)(nil),
+		(*Content_Encrypted)(nil),
 	}
-	file_actors_feature_messages_messages_proto_msgTypes[62].OneofWrappers = []any{
+	file_actors_feature_messages_messages_proto_msgTypes[63].OneofWrappers = []any{
 		(*Album_Item_Image)(nil),
 		(*Album_Item_Video)(nil),
 	}
@@ -4769,7 +4880,7 @@ func file_actors_feature_messages_messages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_messages_messages_proto_rawDesc), len(file_actors_feature_messages_messages_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   63,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -268,6 +268,7 @@ type PushNotification struct {
 	//   - "c:<conversation_id>" for messages, followed by more numbers for an item in Notices.List
 	//   - "r:<conversation_id>:<seq>" for a reminder
 	//   - "i" for all invitations
+	//   - "m" for all secret chats. It has no sender or text.
 	//   - "p:<kind>" for the newest item of a kind in Notices.ListPeople, such as "p:friend-request"
 	//   - "s:<kind>" for a security alert
 	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
@@ -1703,6 +1704,7 @@ func (x *DuePushResponse) GetDue() []*PushTarget {
 type ComposePushRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeviceId      string                 `protobuf:"bytes,1,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	Mailbox       bool                   `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"` // Composes the notification for a secret chat, which has no stored notice or result.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1742,6 +1744,13 @@ func (x *ComposePushRequest) GetDeviceId() string {
 		return x.DeviceId
 	}
 	return ""
+}
+
+func (x *ComposePushRequest) GetMailbox() bool {
+	if x != nil {
+		return x.Mailbox
+	}
+	return false
 }
 
 type ComposePushResponse struct {
@@ -3544,9 +3553,10 @@ const file_actors_feature_push_push_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"Q\n" +
 	"\x0fDuePushResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12%\n" +
-	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"1\n" +
+	"\x03due\x18\x02 \x03(\v2\x13.kith.v1.PushTargetR\x03due\"K\n" +
 	"\x12ComposePushRequest\x12\x1b\n" +
-	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\"\x89\x03\n" +
+	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x18\n" +
+	"\amailbox\x18\x02 \x01(\bR\amailbox\"\x89\x03\n" +
 	"\x13ComposePushResponse\x12+\n" +
 	"\x06notice\x18\x01 \x01(\v2\x13.kith.v1.PushNoticeR\x06notice\x12=\n" +
 	"\fnotification\x18\x02 \x01(\v2\x19.kith.v1.PushNotificationR\fnotification\x12\x16\n" +

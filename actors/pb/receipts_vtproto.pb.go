@@ -391,6 +391,7 @@ func (m *DialogInfo) CloneVT() *DialogInfo {
 	r.ParentId = m.ParentId
 	r.CustomRights = m.CustomRights.CloneVT()
 	r.SlowModeSeconds = m.SlowModeSeconds
+	r.Encrypted = m.Encrypted
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1513,6 +1514,16 @@ func (m *DialogInfo) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x9a
 	}
+	if m.Encrypted {
+		i--
+		if m.Encrypted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x70
+	}
 	if m.CustomRights != nil {
 		size, err := m.CustomRights.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -2430,6 +2441,9 @@ func (m *DialogInfo) SizeVT() (n int) {
 	if m.CustomRights != nil {
 		l = m.CustomRights.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Encrypted {
+		n += 2
 	}
 	l = len(m.Username)
 	if l > 0 {
@@ -4896,6 +4910,26 @@ func (m *DialogInfo) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Encrypted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Encrypted = bool(v != 0)
 		case 19:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Username", wireType)

@@ -107,6 +107,7 @@ const (
 	SecurityEntry_RECLAIM_STARTED     SecurityEntry_What = 14 // An account recovery entered its waiting period.
 	SecurityEntry_RECLAIM_STOPPED     SecurityEntry_What = 15
 	SecurityEntry_RECLAIMED           SecurityEntry_What = 16
+	SecurityEntry_IDENTITY_REPLACED   SecurityEntry_What = 17 // The keys for end-to-end encryption were reset.
 	SecurityEntry_AGE_CORRECTED       SecurityEntry_What = 20
 	SecurityEntry_QUESTIONS_AUDITED   SecurityEntry_What = 21 // A server key read the log of the user's assistant questions during this hour.
 )
@@ -130,6 +131,7 @@ var (
 		14: "RECLAIM_STARTED",
 		15: "RECLAIM_STOPPED",
 		16: "RECLAIMED",
+		17: "IDENTITY_REPLACED",
 		20: "AGE_CORRECTED",
 		21: "QUESTIONS_AUDITED",
 	}
@@ -150,6 +152,7 @@ var (
 		"RECLAIM_STARTED":     14,
 		"RECLAIM_STOPPED":     15,
 		"RECLAIMED":           16,
+		"IDENTITY_REPLACED":   17,
 		"AGE_CORRECTED":       20,
 		"QUESTIONS_AUDITED":   21,
 	}
@@ -650,7 +653,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	" \x01(\x03R\x10reclaimStoppedAt\x12\x1f\n" +
 	"\vguards_from\x18\v \x01(\x03R\n" +
 	"guardsFrom\x12'\n" +
-	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xdf\a\n" +
+	"\freclaimed_by\x18\f \x01(\tB\x04\xb0\xb5\x18\x01R\vreclaimedBy:p\x9a\xb5\x18l\b\x90\x02\x1aWto sign you in (email addresses, phone numbers and passwords are stored only as hashes)*\bsecurity0\x01@\x01X\x01\"\xf6\a\n" +
 	"\rSecurityEntry\x12/\n" +
 	"\x04what\x18\x01 \x01(\x0e2\x1b.kith.v1.SecurityEntry.WhatR\x04what\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
@@ -663,7 +666,7 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x04city\x18\b \x01(\tR\x04city\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\xe5\x02\n" +
+	" \x01(\tR\acarrier\"\xfc\x02\n" +
 	"\x04What\x12\x14\n" +
 	"\x10WHAT_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSIGNED_IN\x10\x01\x12\x0e\n" +
@@ -683,7 +686,8 @@ const file_actors_user_security_proto_rawDesc = "" +
 	"\x13CREDENTIAL_REPLACED\x10\f\x12\x13\n" +
 	"\x0fRECLAIM_STARTED\x10\x0e\x12\x13\n" +
 	"\x0fRECLAIM_STOPPED\x10\x0f\x12\r\n" +
-	"\tRECLAIMED\x10\x10\x12\x11\n" +
+	"\tRECLAIMED\x10\x10\x12\x15\n" +
+	"\x11IDENTITY_REPLACED\x10\x11\x12\x11\n" +
 	"\rAGE_CORRECTED\x10\x14\x12\x15\n" +
 	"\x11QUESTIONS_AUDITED\x10\x15\"\x04\b\r\x10\r\"\xb8\x01\n" +
 	"\x04Risk\x12\x14\n" +

@@ -51,7 +51,7 @@ func (s *Server) serverKey(x *Exchange, tenant string, hash []byte) (entity.Tena
 		return 0, nil, unknown
 	}
 	from := x.ClientIP()
-	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Keys.List"), To: entity.TenantRef(t), Caller: ratelimit.AnonymousCaller(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	reply, p := s.await(&entity.Call{Method: s.registry.ByName("ServerKeys.List"), To: entity.TenantRef(t), Caller: ratelimit.AnonymousCaller(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
 	}

@@ -86,15 +86,15 @@ func (o Operator) Keys(req httpapi.KeysRequest) (all httpapi.Keys, err error) {
 		var key *pb.ServerKey
 		if key, err = o.describeKey(req); err == nil {
 			all.Key, key.Hash = auth.NewServerKey(t.Name)
-			_, err = o.CallOn(keys, server, "Keys.Create", &pb.CreateKeyRequest{Key: key})
+			_, err = o.CallOn(keys, server, "ServerKeys.Create", &pb.CreateKeyRequest{Key: key})
 		}
 	} else if req.Revoke != "" {
-		_, err = o.CallOn(keys, server, "Keys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
+		_, err = o.CallOn(keys, server, "ServerKeys.Revoke", &pb.RevokeKeyRequest{Name: req.Revoke, Seconds: req.Seconds})
 	}
 	if err != nil {
 		return httpapi.Keys{}, err
 	}
-	list, err := o.CallOn(keys, server, "Keys.List", &pb.ListKeysRequest{})
+	list, err := o.CallOn(keys, server, "ServerKeys.List", &pb.ListKeysRequest{})
 	if err != nil {
 		return httpapi.Keys{}, err
 	}

@@ -177,7 +177,7 @@ func (o Operator) issueSecret(row *pb.StoredTenant, graceSeconds uint32) (httpap
 		key.Scopes = append(key.Scopes, pb.Op_Scope(scope))
 	}
 	tenant := entity.Tenant(row.Number)
-	_, err := o.CallOn(entity.TenantRef(tenant), entity.Caller{Tenant: tenant}, "Keys.Create", &pb.CreateKeyRequest{Key: key, Seconds: graceSeconds})
+	_, err := o.CallOn(entity.TenantRef(tenant), entity.Caller{Tenant: tenant}, "ServerKeys.Create", &pb.CreateKeyRequest{Key: key, Seconds: graceSeconds})
 	return httpapi.TenantCredentials{Tenant: row.Name, Org: row.Org, App: row.App, AppKey: appKey(row), ClientID: row.ClientId, ClientSecret: secret}, err
 }
 

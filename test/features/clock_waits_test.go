@@ -143,17 +143,17 @@ func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
 		return out
 	}
 	for _, name := range []string{"limited-", "replaced"} {
-		call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: name, Hash: []byte(name), Until: s.Now().Add(day).UnixMilli()}})
+		call("ServerKeys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: name, Hash: []byte(name), Until: s.Now().Add(day).UnixMilli()}})
 	}
-	call("Keys.Revoke", &pb.RevokeKeyRequest{Name: "replaced"})
-	call("Keys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: "replaced", Hash: []byte("for ever")}})
+	call("ServerKeys.Revoke", &pb.RevokeKeyRequest{Name: "replaced"})
+	call("ServerKeys.Create", &pb.CreateKeyRequest{Key: &pb.ServerKey{Name: "replaced", Hash: []byte("for ever")}})
 	s.moveTime(-1000 * day)
 	if err := s.RerunTimers(); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []int{2, 1} {
 		s.moveTime(day * 3 / 4)
-		if keys := call("Keys.List", &pb.ListKeysRequest{}).Reply.(*pb.ListKeysResponse).Keys; len(keys) != want {
+		if keys := call("ServerKeys.List", &pb.ListKeysRequest{}).Reply.(*pb.ListKeysResponse).Keys; len(keys) != want {
 			t.Errorf("the keys are %v, want %d", keys, want)
 		}
 	}

@@ -658,6 +658,19 @@ export interface Methods {
    * encounter does not exist.
    */
   'Encounters.Forget': [ForgetEncounterRequest, ForgetEncounterResponse];
+  /** Roster returns the users to encrypt messages for, and the calling device's position in the conversation. */
+  'Encryption.Roster': [RosterRequest, RosterResponse];
+  /**
+   * Ack records that the calling device has stored all messages up to a seq, including its own. Once every
+   * device of every member has stored a message, the server erases its ciphertext. It fails with
+   * `field_invalid` if `seq` is beyond the end of the log, which can happen after a server is restored.
+   */
+  'Encryption.Ack': [AckEncryptedRequest, AckEncryptedResponse];
+  /**
+   * Verify checks that a reported plaintext is what a message contained, and returns its author. It fails
+   * with `commitment_mismatch` otherwise. The server does not store the plaintext.
+   */
+  'Encryption.Verify': [VerifyCommitmentRequest, VerifyCommitmentResponse];
   /**
    * List returns a page of the caller's feed, newest first. It excludes tribes and pages that the caller
    * has muted or hidden. New posts do not shift later pages.
@@ -995,6 +1008,48 @@ export interface Methods {
    * new guardian.
    */
   'Guardians.Withdraw': [WithdrawGuardianRequest, WithdrawGuardianResponse];
+  /** Status returns the caller's identity and addresses, and whether the tenant offers encryption. */
+  'Keys.Status': [KeyStatusRequest, KeyStatusResponse];
+  /**
+   * SetIdentity stores the caller's cross-signing keys, and emits KeysChanged. If the caller has a different
+   * identity, it fails with `identity_exists` unless `replace` is set.
+   */
+  'Keys.SetIdentity': [SetIdentityRequest, SetIdentityResponse];
+  /**
+   * Publish registers the calling device's address, and adds one-time keys. It replaces any other address
+   * of that device. Call it after every connect, because an address expires after `address_ttl` without a
+   * call. It fails with `identity_changed` if `master_key` is not the caller's current one.
+   */
+  'Keys.Publish': [PublishKeysRequest, PublishKeysResponse];
+  /** Get returns the identities and device keys of up to 100 users. */
+  'Keys.Get': [GetKeysRequest, GetKeysResponse];
+  /**
+   * Claim returns a key for starting an Olm session with each of up to 100 addresses. A one-time key is
+   * never returned twice. If an address has none left, or the caller claims too often, the result is its
+   * fallback key. Addresses without any key are omitted.
+   */
+  'Keys.Claim': [ClaimKeysRequest, ClaimKeysResponse];
+  /**
+   * Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
+   * messages from the caller, the call succeeds but delivers nothing to them. A retry can deliver an envelope
+   * twice.
+   */
+  'Mailbox.Send': [SendEnvelopesRequest, SendEnvelopesResponse];
+  /**
+   * Read returns the oldest envelopes in the calling device's mailbox. It fails with `address_not_found`
+   * unless the device has published `address`.
+   */
+  'Mailbox.Read': [ReadMailboxRequest, ReadMailboxResponse];
+  /**
+   * Ack deletes the envelopes up to a number. If it fails, call Read again instead of retrying, because a
+   * server that is restored from a backup reuses numbers.
+   */
+  'Mailbox.Ack': [AckMailboxRequest, AckMailboxResponse];
+  /**
+   * Pass returns a token that lets another user send envelopes to the calling device, regardless of the
+   * caller's privacy rules. Blocks and the rules for minors still apply. Nothing is stored.
+   */
+  'Mailbox.Pass': [MailboxPassRequest, MailboxPassResponse];
   /**
    * Start posts a live location message and ends the caller's previous live location in the conversation.
    * It works in direct conversations and in groups of up to 200 members. The caller must be allowed to
@@ -1803,6 +1858,24 @@ export interface Methods {
    * `max_typing_members`, in discreet mode, or before the caller accepts a message request.
    */
   'Typing.Type': [TypeRequest, TypeResponse];
+  /**
+   * Put creates or replaces an item, and emits VaultChanged. It fails with `vault_version_conflict` if another
+   * device has changed the item since it was read, and with `vault_full` beyond 64 items.
+   */
+  'Vault.Put': [PutVaultItemRequest, PutVaultItemResponse];
+  /** Get returns an item, or fails with `vault_item_not_found`. */
+  'Vault.Get': [GetVaultItemRequest, VaultEntry];
+  /** List returns all items, without their `data`. */
+  'Vault.List': [ListVaultRequest, ListVaultResponse];
+  /** Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
+  'Vault.Delete': [DeleteVaultItemRequest, DeleteVaultItemResponse];
+  /**
+   * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
+   * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
+   */
+  'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
+  /** Delete deletes a file. Deleting a missing file has no effect. */
+  'EncryptedFiles.Delete': [DeleteEncryptedFileRequest, DeleteEncryptedFileResponse];
 }
 
 /** Read-only methods. All other methods are commands, which accept a request_id. */
@@ -1854,6 +1927,8 @@ export type Query =
   | 'Calendars.List'
   | 'Discovery.GetPage'
   | 'Encounters.List'
+  | 'Encryption.Roster'
+  | 'Encryption.Verify'
   | 'Feed.List'
   | 'Files.List'
   | 'Files.Shared'
@@ -1875,6 +1950,10 @@ export type Query =
   | 'Groups.AdminLog'
   | 'Guardians.Show'
   | 'Guardians.List'
+  | 'Keys.Status'
+  | 'Keys.Get'
+  | 'Mailbox.Read'
+  | 'Mailbox.Pass'
   | 'Live.List'
   | 'Live.Own'
   | 'Interests.Get'
@@ -1934,7 +2013,9 @@ export type Query =
   | 'Tribes.Groups'
   | 'Reports.List'
   | 'Reports.Waiting'
-  | 'Reports.Notices';
+  | 'Reports.Notices'
+  | 'Vault.Get'
+  | 'Vault.List';
 export type Command = Exclude<keyof Methods, Query>;
 
 /** The body of each type of event. */
@@ -1991,6 +2072,7 @@ export interface Events {
   AttendanceChanged: AttendanceChanged;
   CalendarsChanged: CalendarsChanged;
   EncountersChanged: EncountersChanged;
+  RosterChanged: RosterChanged;
   FileQuarantined: FileQuarantined;
   ObjectDiscarded: ObjectDiscarded;
   FoldersChanged: FoldersChanged;
@@ -2014,6 +2096,8 @@ export interface Events {
   InvitationEnded: InvitationEnded;
   GuardianChanged: GuardianChanged;
   WardsChanged: WardsChanged;
+  KeysChanged: KeysChanged;
+  MailboxChanged: MailboxChanged;
   LiveMoved: LiveMoved;
   CameNear: CameNear;
   LiveEnded: LiveEnded;
@@ -2064,6 +2148,7 @@ export interface Events {
   ContentRemoved: ContentRemoved;
   ReportEscalated: ReportEscalated;
   Typed: Typed;
+  VaultChanged: VaultChanged;
 }
 
 /** Signals are pushed and never stored. They may be lost. */
@@ -2075,8 +2160,10 @@ export type Signal =
   | 'DeliveredMoved'
   | 'AttendanceChanged'
   | 'EncountersChanged'
+  | 'RosterChanged'
   | 'OwnRightsChanged'
   | 'JoinRequestsChanged'
+  | 'MailboxChanged'
   | 'LiveMoved'
   | 'CameNear'
   | 'LiveEnded'
@@ -2567,7 +2654,7 @@ export interface HistoryResponse {
  * unchanged.
  */
 export interface Content {
-  // At most one of the next 14 fields is set.
+  // At most one of the next 15 fields is set.
   text?: Text;
   image?: Image;
   voice?: Voice;
@@ -2582,6 +2669,22 @@ export interface Content {
   live?: LiveLocation;
   post?: Post;
   shared_post?: SharedPost;
+  encrypted?: Encrypted;
+}
+
+/** Encrypted is the only content of an end-to-end encrypted conversation. See the encryption guide. */
+export interface Encrypted {
+  /** The Megolm message as JSON, at most 32 KiB. The server erases it once all devices have stored it. */
+  ciphertext?: string;
+  /**
+   * The version of the roster that the message was encrypted for. If it is outdated, sending fails with
+   * `roster_changed`.
+   */
+  roster?: number;
+  /** The 32-byte HMAC-SHA-256 of the payload. See Encryption.Verify. */
+  commitment?: string;
+  /** Marks an edit or a reaction, which is neither counted as unread nor pushed. */
+  quiet?: boolean;
 }
 
 export interface Text {
@@ -2892,6 +2995,8 @@ export interface MessageRevoked {
 export interface MessagesExpired {
   from?: number;
   through?: number;
+  /** Only the server's record of encrypted messages has expired. Clients keep their decrypted copies. */
+  metadata_only?: boolean;
 }
 
 export type AdminLogEntryWhat =
@@ -4897,6 +5002,8 @@ export interface DialogInfo {
   custom_rights?: MemberRights;
   /** The minimum time between the caller's messages. Zero if slow mode is off or the caller is exempt. */
   slow_mode_seconds?: number;
+  /** Whether messages are end-to-end encrypted. */
+  encrypted?: boolean;
 }
 
 /** DialogState is the state of a conversation for one member. */
@@ -5954,6 +6061,65 @@ export type ForgetEncounterResponse = Record<string, never>;
  */
 export type EncountersChanged = Record<string, never>;
 
+export interface RosterRequest {
+  conversation_id: number;
+  /** The calling device's address. */
+  address?: string;
+}
+
+export interface RosterResponse {
+  /** Increases when a member joins or leaves, or a member's addresses change. */
+  version?: number;
+  /** The members, including the caller. */
+  user_ids?: string[];
+  /**
+   * Whether the conversation has learned of `address`, which takes a moment after Keys.Publish or joining.
+   * RosterChanged follows.
+   */
+  registered?: boolean;
+  /**
+   * The address is entitled to the messages after this seq. Earlier ones were sent before the user joined, or
+   * were delivered to another of their devices before this one was registered.
+   */
+  since?: number;
+  /**
+   * The server has deleted its record of the messages up to this seq because of their age. Devices keep their
+   * own copies.
+   */
+  expired_through?: number;
+}
+
+export interface AckEncryptedRequest {
+  conversation_id: number;
+  /** The calling device's address. */
+  address?: string;
+  seq?: number;
+}
+
+export type AckEncryptedResponse = Record<string, never>;
+
+export interface VerifyCommitmentRequest {
+  conversation_id: number;
+  seq?: number;
+  /** The 32-byte commitment key from the decrypted message. */
+  key?: string;
+  /** The payload from the decrypted message, unchanged. */
+  payload?: string;
+}
+
+export interface VerifyCommitmentResponse {
+  /** The author. Empty if their account has been erased. */
+  user_id?: string;
+  /** When the message was sent, in Unix milliseconds. */
+  at?: number;
+}
+
+/**
+ * RosterChanged is sent to the members of an encrypted conversation when a member's addresses change.
+ * Joins and leaves change the roster too, but have their own events.
+ */
+export type RosterChanged = Record<string, never>;
+
 export interface ListFeedRequest {
   /** The cursor from the previous response. Omit it for the first page. */
   cursor?: string;
@@ -6668,6 +6834,11 @@ export interface CreateGroupRequest {
   history_hidden?: boolean;
   /** The default is INVITED. */
   join_rule?: JoinRule;
+  /**
+   * Encrypts messages end to end. It cannot be changed later. An encrypted group has at most 100 members,
+   * hides earlier messages from new members, and cannot be public.
+   */
+  encrypted?: boolean;
 }
 
 export interface CreateGroupResponse {
@@ -6735,6 +6906,8 @@ export interface GetGroupResponse {
   tribe_id?: number;
   /** The minimum time between a member's messages, or zero if slow mode is off. */
   slow_mode_seconds?: number;
+  /** Whether messages are end-to-end encrypted. */
+  encrypted?: boolean;
 }
 
 export interface GroupActivityRequest {
@@ -7164,6 +7337,200 @@ export type GuardianChanged = Record<string, never>;
 
 /** WardsChanged is sent to a guardian's devices when one of their guardianships starts, changes or ends. */
 export type WardsChanged = Record<string, never>;
+
+/** DeviceAddress identifies one key store of a user. */
+export interface DeviceAddress {
+  user_id?: string;
+  address?: string;
+}
+
+/** A Prekey is a signed one-time key or fallback key. */
+export interface Prekey {
+  /** Such as "signed_curve25519:AAAAAQ". At most 64 bytes. */
+  id?: string;
+  /** The key object as JSON. At most 512 bytes. */
+  key?: string;
+}
+
+export interface UserKeysDevice {
+  address?: string;
+  /** The device keys as JSON, signed by the device and by the self-signing key. */
+  device_keys?: string;
+}
+
+/** UserKeys contains a user's public keys. Only `user_id` is set if the user has none, or does not exist. */
+export interface UserKeys {
+  user_id?: string;
+  /** The cross-signing key as JSON. */
+  master_key?: string;
+  /** The cross-signing key as JSON. */
+  self_signing_key?: string;
+  /** The cross-signing key as JSON. Set only for the caller. */
+  user_signing_key?: string;
+  devices?: UserKeysDevice[];
+}
+
+export type KeyStatusRequest = Record<string, never>;
+
+export interface KeyStatusResponse {
+  /** Whether the tenant offers end-to-end encryption. */
+  available?: boolean;
+  /** Whether new direct conversations are encrypted. */
+  encrypt_directs?: boolean;
+  keys?: UserKeys;
+  /** As in SetIdentityRequest. */
+  secrets?: string;
+  /** The calling device's address, if it has one. */
+  address?: string;
+}
+
+export interface SetIdentityRequest {
+  request_id?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  master_key?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  self_signing_key?: string;
+  /** The cross-signing key as JSON. At most 2 KiB. */
+  user_signing_key?: string;
+  /** The private keys, encrypted to the user's recovery key. At most 2 KiB. */
+  secrets?: string;
+  /** Replaces an existing identity. This deletes all addresses, and empties the vault. */
+  replace?: boolean;
+}
+
+export type SetIdentityResponse = Record<string, never>;
+
+export interface PublishKeysRequest {
+  /** Up to 64 lowercase letters and digits. */
+  address?: string;
+  /** The caller's master key, exactly as Status returns it. */
+  master_key?: string;
+  /** The signed device keys as JSON. At most 2 KiB. */
+  device_keys?: string;
+  /**
+   * New one-time keys. Keys from the previous upload are ignored, so a retry is safe. An address keeps its
+   * newest 100 keys.
+   */
+  one_time_keys?: Prekey[];
+  /** If set, replaces the fallback key. */
+  fallback_key?: Prekey;
+}
+
+export interface PublishKeysResponse {
+  /** The number of unclaimed one-time keys. */
+  one_time_keys?: number;
+  /** Whether there is a fallback key that has not been claimed yet. */
+  has_fallback_key?: boolean;
+}
+
+export interface GetKeysRequest {
+  user_ids?: string[];
+}
+
+export interface GetKeysResponse {
+  /**
+   * The keys in the order of the request. To limit its size, the response can end early; request the
+   * remaining users again.
+   */
+  users?: UserKeys[];
+}
+
+export interface ClaimKeysRequest {
+  devices?: DeviceAddress[];
+}
+
+export interface ClaimKeysResponse {
+  keys?: ClaimedKey[];
+}
+
+export interface ClaimedKey {
+  user_id?: string;
+  address?: string;
+  key?: Prekey;
+}
+
+/** An OutgoingEnvelope is encrypted data for one device. */
+export interface OutgoingEnvelope {
+  user_id?: string;
+  address?: string;
+  /** An age file for `address`. At most 40 KiB. */
+  body?: string;
+  /** Optional. A pass that this device issued to the caller. */
+  pass?: string;
+  /** Sends the device a push notification without a sender or text. Ignored with `conversation_id`. */
+  notify?: boolean;
+}
+
+export interface SendEnvelopesRequest {
+  envelopes?: OutgoingEnvelope[];
+  /**
+   * Set this to send keys to the members of an encrypted conversation. The recipients' privacy rules then do
+   * not apply, and the envelopes are marked `keys_only`.
+   */
+  conversation_id?: number;
+}
+
+export interface SendEnvelopesResponse {
+  /** Addresses that do not exist. Fetch the user's keys again. */
+  missing?: DeviceAddress[];
+  /** Mailboxes that had no room for an envelope. Try again later. */
+  full?: DeviceAddress[];
+}
+
+export interface ReadMailboxRequest {
+  address?: string;
+}
+
+export interface ReadMailboxResponseItem {
+  /** Increases within the mailbox. */
+  number?: number;
+  body?: string;
+  /**
+   * The sender was admitted only as a member of a conversation. Accept keys and repairs from the envelope,
+   * but nothing about secret chats.
+   */
+  keys_only?: boolean;
+}
+
+export interface ReadMailboxResponse {
+  envelopes?: ReadMailboxResponseItem[];
+  /** Whether more envelopes follow. Call Ack, and read again. */
+  more?: boolean;
+  /** As in PublishKeysResponse. */
+  one_time_keys?: number;
+  /** As in PublishKeysResponse. */
+  has_fallback_key?: boolean;
+}
+
+export interface AckMailboxRequest {
+  address?: string;
+  /** The number of the last envelope that the device has processed and stored. */
+  through?: number;
+}
+
+export type AckMailboxResponse = Record<string, never>;
+
+export interface MailboxPassRequest {
+  /** The calling device's address. */
+  address?: string;
+  /** The user who may send. */
+  user_id?: string;
+}
+
+export interface MailboxPassResponse {
+  pass?: string;
+}
+
+/** KeysChanged is sent to a user's devices when their identity or their set of addresses changes. */
+export type KeysChanged = Record<string, never>;
+
+/**
+ * MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
+ * keys. The device with that address should call Mailbox.Read.
+ */
+export interface MailboxChanged {
+  address?: string;
+}
 
 /** A LivePoint is a user's position, with coordinates in degrees. */
 export interface LivePoint {
@@ -8201,6 +8568,8 @@ export type SecurityEntryWhat =
   | 'RECLAIM_STARTED'
   | 'RECLAIM_STOPPED'
   | 'RECLAIMED'
+  /** The keys for end-to-end encryption were reset. */
+  | 'IDENTITY_REPLACED'
   | 'AGE_CORRECTED'
   /** A server key read the log of the user's assistant questions during this hour. */
   | 'QUESTIONS_AUDITED';
@@ -10303,4 +10672,78 @@ export type TypeResponse = Record<string, never>;
 export interface Typed {
   activity?: Activity;
 }
+
+export interface PutVaultItemRequest {
+  request_id?: string;
+  /** Up to 64 bytes. It is not encrypted. */
+  name?: string;
+  /** The item's current version, or 0 to create it. */
+  version?: number;
+  /** Encrypted data. At most 16 KiB. */
+  data?: string;
+  /**
+   * Optional. The ref of an encrypted file that the caller uploaded with Files.Begin and `original`. It is kept
+   * for as long as the item.
+   */
+  ref?: string;
+  /** If set, the item is deleted after this time. */
+  ttl_seconds?: number;
+}
+
+export interface PutVaultItemResponse {
+  version?: number;
+}
+
+export interface GetVaultItemRequest {
+  name?: string;
+}
+
+/** A VaultEntry is an item of the vault. See PutVaultItemRequest. */
+export interface VaultEntry {
+  name?: string;
+  version?: number;
+  data?: string;
+  ref?: string;
+  /** Unix milliseconds. */
+  updated_at?: number;
+  /** Unix milliseconds, or 0 for never. */
+  expires_at?: number;
+}
+
+export type ListVaultRequest = Record<string, never>;
+
+export interface ListVaultResponse {
+  items?: VaultEntry[];
+}
+
+export interface DeleteVaultItemRequest {
+  request_id?: string;
+  name?: string;
+}
+
+export type DeleteVaultItemResponse = Record<string, never>;
+
+/** VaultChanged is sent to a user's devices when an item is stored or deleted. */
+export type VaultChanged = Record<string, never>;
+
+export interface BeginEncryptedFileRequest {
+  /** The size of the encrypted file. */
+  bytes?: number;
+}
+
+export interface BeginEncryptedFileResponse {
+  /** 32 random hex digits. */
+  id?: string;
+  /** Authorizes Delete. */
+  delete_token?: string;
+  /** Unix milliseconds. */
+  expires_at?: number;
+}
+
+export interface DeleteEncryptedFileRequest {
+  id?: string;
+  delete_token?: string;
+}
+
+export type DeleteEncryptedFileResponse = Record<string, never>;
 
