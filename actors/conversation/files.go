@@ -15,7 +15,7 @@ import (
 // FileTTL is the maximum lifetime of a file, measured from the start of its upload.
 var FileTTL = policy.NewDuration("file_ttl", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
-	About: "is the maximum time that a file is stored, even if messages still refer to it. Avatars, group photos and tribe covers are exempt." +
+	About: "is the maximum time that a file is stored, even if messages still refer to it. Avatars, group photos, tribe covers and vault files are exempt." +
 		" The easemob profile matches Easemob's 7 days."})
 
 const (

@@ -57,6 +57,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
+	"kith/actors/feature/vault"
 	"kith/actors/feature/webhooks"
 )
 
@@ -82,6 +83,7 @@ var All = []entity.Feature{
 	messages.Feature,
 	files.Feature,
 	stickers.Feature,
+	vault.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,

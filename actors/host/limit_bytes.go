@@ -156,10 +156,10 @@ func graceKeyOf(c *entity.Call) graceKey {
 // a user's name, such as queuing a notification, is free because other users cause it.
 func isBudgeted(c *entity.Call) bool { return c.Caller.Number != 0 && c.Caller.Device != "" }
 
-// allowance returns what a command may store. Internal methods are never rejected, because they
+// allowance returns what a command may store. Internal methods may always write rows, because they
 // continue accepted work or sign users in.
 func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowance) {
-	if !isBudgeted(c) || c.Method.Internal {
+	if !isBudgeted(c) {
 		return a
 	}
 	b.lock(now)
@@ -167,7 +167,7 @@ func (b *dailyBudget) allowance(c *entity.Call, now time.Time) (a entity.Allowan
 	account := b.accounts[c.Caller.Number]
 	a.UploadBytes, a.UploadErr = b.remaining(resourceUploads, c, account)
 	switch left, err := b.remaining(resourceWrites, c, account); {
-	case left > 0:
+	case left > 0 || c.Method.Internal:
 	case account.grace[graceKeyOf(c)] >= graceBytes:
 		a.CommandErr = err
 	case graceKeyOf(c).method == nil:

@@ -109,7 +109,7 @@ func (x *PutVaultItemRequest) GetTtlSeconds() uint32 {
 
 type PutVaultItemResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // The item's new version. Versions increase, but are not consecutive.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -448,6 +448,86 @@ func (*DeleteVaultItemResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{7}
 }
 
+type ExpireVaultItemRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireVaultItemRequest) Reset() {
+	*x = ExpireVaultItemRequest{}
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireVaultItemRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireVaultItemRequest) ProtoMessage() {}
+
+func (x *ExpireVaultItemRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireVaultItemRequest.ProtoReflect.Descriptor instead.
+func (*ExpireVaultItemRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ExpireVaultItemRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type ExpireVaultItemResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireVaultItemResponse) Reset() {
+	*x = ExpireVaultItemResponse{}
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireVaultItemResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireVaultItemResponse) ProtoMessage() {}
+
+func (x *ExpireVaultItemResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireVaultItemResponse.ProtoReflect.Descriptor instead.
+func (*ExpireVaultItemResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{9}
+}
+
 // VaultChanged is sent to a user's devices when an item is stored or deleted.
 type VaultChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -457,7 +537,7 @@ type VaultChanged struct {
 
 func (x *VaultChanged) Reset() {
 	*x = VaultChanged{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +549,7 @@ func (x *VaultChanged) String() string {
 func (*VaultChanged) ProtoMessage() {}
 
 func (x *VaultChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[8]
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,31 +562,38 @@ func (x *VaultChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VaultChanged.ProtoReflect.Descriptor instead.
 func (*VaultChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{8}
+	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{10}
 }
 
-type BeginEncryptedFileRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         uint64                 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"` // The size of the encrypted file.
+// A VaultItem is the stored form of a VaultEntry.
+type VaultItem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The seq of the VaultChanged event that stored the item. Unlike a counter, it does not repeat if the item
+	// is deleted and created again.
+	Version       uint64 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Data          []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	Ref           string `protobuf:"bytes,3,opt,name=ref,proto3" json:"ref,omitempty"`
+	UpdatedAt     int64  `protobuf:"varint,4,opt,name=updated_at,json=updatedAt,proto3" json:"updated_at,omitempty"` // Unix milliseconds.
+	ExpiresAt     int64  `protobuf:"varint,5,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds, or 0 for never.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BeginEncryptedFileRequest) Reset() {
-	*x = BeginEncryptedFileRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+func (x *VaultItem) Reset() {
+	*x = VaultItem{}
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BeginEncryptedFileRequest) String() string {
+func (x *VaultItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BeginEncryptedFileRequest) ProtoMessage() {}
+func (*VaultItem) ProtoMessage() {}
 
-func (x *BeginEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[9]
+func (x *VaultItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,164 +604,44 @@ func (x *BeginEncryptedFileRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BeginEncryptedFileRequest.ProtoReflect.Descriptor instead.
-func (*BeginEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{9}
+// Deprecated: Use VaultItem.ProtoReflect.Descriptor instead.
+func (*VaultItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *BeginEncryptedFileRequest) GetBytes() uint64 {
+func (x *VaultItem) GetVersion() uint64 {
 	if x != nil {
-		return x.Bytes
+		return x.Version
 	}
 	return 0
 }
 
-type BeginEncryptedFileResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                      // 32 random hex digits.
-	DeleteToken   string                 `protobuf:"bytes,2,opt,name=delete_token,json=deleteToken,proto3" json:"delete_token,omitempty"` // Authorizes Delete.
-	ExpiresAt     int64                  `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`      // Unix milliseconds.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *BeginEncryptedFileResponse) Reset() {
-	*x = BeginEncryptedFileResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *BeginEncryptedFileResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*BeginEncryptedFileResponse) ProtoMessage() {}
-
-func (x *BeginEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[10]
+func (x *VaultItem) GetData() []byte {
 	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
+		return x.Data
 	}
-	return mi.MessageOf(x)
+	return nil
 }
 
-// Deprecated: Use BeginEncryptedFileResponse.ProtoReflect.Descriptor instead.
-func (*BeginEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *BeginEncryptedFileResponse) GetId() string {
+func (x *VaultItem) GetRef() string {
 	if x != nil {
-		return x.Id
+		return x.Ref
 	}
 	return ""
 }
 
-func (x *BeginEncryptedFileResponse) GetDeleteToken() string {
+func (x *VaultItem) GetUpdatedAt() int64 {
 	if x != nil {
-		return x.DeleteToken
+		return x.UpdatedAt
 	}
-	return ""
+	return 0
 }
 
-func (x *BeginEncryptedFileResponse) GetExpiresAt() int64 {
+func (x *VaultItem) GetExpiresAt() int64 {
 	if x != nil {
 		return x.ExpiresAt
 	}
 	return 0
-}
-
-type DeleteEncryptedFileRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	DeleteToken   string                 `protobuf:"bytes,2,opt,name=delete_token,json=deleteToken,proto3" json:"delete_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DeleteEncryptedFileRequest) Reset() {
-	*x = DeleteEncryptedFileRequest{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeleteEncryptedFileRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeleteEncryptedFileRequest) ProtoMessage() {}
-
-func (x *DeleteEncryptedFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeleteEncryptedFileRequest.ProtoReflect.Descriptor instead.
-func (*DeleteEncryptedFileRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *DeleteEncryptedFileRequest) GetId() string {
-	if x != nil {
-		return x.Id
-	}
-	return ""
-}
-
-func (x *DeleteEncryptedFileRequest) GetDeleteToken() string {
-	if x != nil {
-		return x.DeleteToken
-	}
-	return ""
-}
-
-type DeleteEncryptedFileResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DeleteEncryptedFileResponse) Reset() {
-	*x = DeleteEncryptedFileResponse{}
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeleteEncryptedFileResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeleteEncryptedFileResponse) ProtoMessage() {}
-
-func (x *DeleteEncryptedFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_vault_vault_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeleteEncryptedFileResponse.ProtoReflect.Descriptor instead.
-func (*DeleteEncryptedFileResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_vault_vault_proto_rawDescGZIP(), []int{12}
 }
 
 var File_actors_feature_vault_vault_proto protoreflect.FileDescriptor
@@ -712,28 +679,28 @@ const file_actors_feature_vault_vault_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x18\n" +
 	"\x04name\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x03R\x04name\"\x19\n" +
-	"\x17DeleteVaultItemResponse\"\x1b\n" +
-	"\fVaultChanged:\v\x92\xb5\x18\a\b\xd0\a\x10\x02\x18\x01\"1\n" +
-	"\x19BeginEncryptedFileRequest\x12\x14\n" +
-	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\"n\n" +
-	"\x1aBeginEncryptedFileResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
-	"\fdelete_token\x18\x02 \x01(\tR\vdeleteToken\x12\x1d\n" +
+	"\x17DeleteVaultItemResponse\",\n" +
+	"\x16ExpireVaultItemRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x19\n" +
+	"\x17ExpireVaultItemResponse\"\x1b\n" +
+	"\fVaultChanged:\v\x92\xb5\x18\a\b\xd0\a\x10\x02\x18\x01\"\xe9\x01\n" +
+	"\tVaultItem\x12\x1e\n" +
+	"\aversion\x18\x01 \x01(\x04B\x04\xb0\xb5\x18\x01R\aversion\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
+	"\x03ref\x18\x03 \x01(\tR\x03ref\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x03 \x01(\x03R\texpiresAt\"O\n" +
-	"\x1aDeleteEncryptedFileRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
-	"\fdelete_token\x18\x02 \x01(\tR\vdeleteToken\"\x1d\n" +
-	"\x1bDeleteEncryptedFileResponse2\xc1\x02\n" +
+	"updated_at\x18\x04 \x01(\x03R\tupdatedAt\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x05 \x01(\x03R\texpiresAt:X\x9a\xb5\x18T\b\xd0\x06\x1a9to store encrypted data for your devices, such as backups*\x05vault0\x01@\x01J\x01\bR\x04nameX\x012\x9c\x03\n" +
 	"\x05Vault\x12L\n" +
 	"\x03Put\x12\x1c.kith.v1.PutVaultItemRequest\x1a\x1d.kith.v1.PutVaultItemResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12E\n" +
 	"\x03Get\x12\x1c.kith.v1.GetVaultItemRequest\x1a\x13.kith.v1.VaultEntry\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListVaultRequest\x1a\x1a.kith.v1.ListVaultResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12W\n" +
 	"\x06Delete\x12\x1f.kith.v1.DeleteVaultItemRequest\x1a .kith.v1.DeleteVaultItemResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x012\xcb\x01\n" +
-	"\x0eEncryptedFiles\x12Z\n" +
-	"\x05Begin\x12\".kith.v1.BeginEncryptedFileRequest\x1a#.kith.v1.BeginEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12]\n" +
-	"\x06Delete\x12#.kith.v1.DeleteEncryptedFileRequest\x1a$.kith.v1.DeleteEncryptedFileResponse\"\b\x8a\xb5\x18\x04@\x01`\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12Y\n" +
+	"\x06Expire\x12\x1f.kith.v1.ExpireVaultItemRequest\x1a .kith.v1.ExpireVaultItemResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xe3\x02\xaa\xb6\x18D\n" +
+	"\x05vault\x1a-зашифрованное хранилище\"\f加密存储\xaa\xb6\x18\x86\x02\n" +
+	"9to store encrypted data for your devices, such as backups\x1a\x96\x01чтобы хранить зашифрованные данные для ваших устройств, например резервные копии\"0用于为你的设备存储备份等加密数据Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_vault_vault_proto_rawDescOnce sync.Once
@@ -747,41 +714,38 @@ func file_actors_feature_vault_vault_proto_rawDescGZIP() []byte {
 	return file_actors_feature_vault_vault_proto_rawDescData
 }
 
-var file_actors_feature_vault_vault_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_actors_feature_vault_vault_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_actors_feature_vault_vault_proto_goTypes = []any{
-	(*PutVaultItemRequest)(nil),         // 0: kith.v1.PutVaultItemRequest
-	(*PutVaultItemResponse)(nil),        // 1: kith.v1.PutVaultItemResponse
-	(*GetVaultItemRequest)(nil),         // 2: kith.v1.GetVaultItemRequest
-	(*VaultEntry)(nil),                  // 3: kith.v1.VaultEntry
-	(*ListVaultRequest)(nil),            // 4: kith.v1.ListVaultRequest
-	(*ListVaultResponse)(nil),           // 5: kith.v1.ListVaultResponse
-	(*DeleteVaultItemRequest)(nil),      // 6: kith.v1.DeleteVaultItemRequest
-	(*DeleteVaultItemResponse)(nil),     // 7: kith.v1.DeleteVaultItemResponse
-	(*VaultChanged)(nil),                // 8: kith.v1.VaultChanged
-	(*BeginEncryptedFileRequest)(nil),   // 9: kith.v1.BeginEncryptedFileRequest
-	(*BeginEncryptedFileResponse)(nil),  // 10: kith.v1.BeginEncryptedFileResponse
-	(*DeleteEncryptedFileRequest)(nil),  // 11: kith.v1.DeleteEncryptedFileRequest
-	(*DeleteEncryptedFileResponse)(nil), // 12: kith.v1.DeleteEncryptedFileResponse
+	(*PutVaultItemRequest)(nil),     // 0: kith.v1.PutVaultItemRequest
+	(*PutVaultItemResponse)(nil),    // 1: kith.v1.PutVaultItemResponse
+	(*GetVaultItemRequest)(nil),     // 2: kith.v1.GetVaultItemRequest
+	(*VaultEntry)(nil),              // 3: kith.v1.VaultEntry
+	(*ListVaultRequest)(nil),        // 4: kith.v1.ListVaultRequest
+	(*ListVaultResponse)(nil),       // 5: kith.v1.ListVaultResponse
+	(*DeleteVaultItemRequest)(nil),  // 6: kith.v1.DeleteVaultItemRequest
+	(*DeleteVaultItemResponse)(nil), // 7: kith.v1.DeleteVaultItemResponse
+	(*ExpireVaultItemRequest)(nil),  // 8: kith.v1.ExpireVaultItemRequest
+	(*ExpireVaultItemResponse)(nil), // 9: kith.v1.ExpireVaultItemResponse
+	(*VaultChanged)(nil),            // 10: kith.v1.VaultChanged
+	(*VaultItem)(nil),               // 11: kith.v1.VaultItem
 }
 var file_actors_feature_vault_vault_proto_depIdxs = []int32{
-	3,  // 0: kith.v1.ListVaultResponse.items:type_name -> kith.v1.VaultEntry
-	0,  // 1: kith.v1.Vault.Put:input_type -> kith.v1.PutVaultItemRequest
-	2,  // 2: kith.v1.Vault.Get:input_type -> kith.v1.GetVaultItemRequest
-	4,  // 3: kith.v1.Vault.List:input_type -> kith.v1.ListVaultRequest
-	6,  // 4: kith.v1.Vault.Delete:input_type -> kith.v1.DeleteVaultItemRequest
-	9,  // 5: kith.v1.EncryptedFiles.Begin:input_type -> kith.v1.BeginEncryptedFileRequest
-	11, // 6: kith.v1.EncryptedFiles.Delete:input_type -> kith.v1.DeleteEncryptedFileRequest
-	1,  // 7: kith.v1.Vault.Put:output_type -> kith.v1.PutVaultItemResponse
-	3,  // 8: kith.v1.Vault.Get:output_type -> kith.v1.VaultEntry
-	5,  // 9: kith.v1.Vault.List:output_type -> kith.v1.ListVaultResponse
-	7,  // 10: kith.v1.Vault.Delete:output_type -> kith.v1.DeleteVaultItemResponse
-	10, // 11: kith.v1.EncryptedFiles.Begin:output_type -> kith.v1.BeginEncryptedFileResponse
-	12, // 12: kith.v1.EncryptedFiles.Delete:output_type -> kith.v1.DeleteEncryptedFileResponse
-	7,  // [7:13] is the sub-list for method output_type
-	1,  // [1:7] is the sub-list for method input_type
-	1,  // [1:1] is the sub-list for extension type_name
-	1,  // [1:1] is the sub-list for extension extendee
-	0,  // [0:1] is the sub-list for field type_name
+	3, // 0: kith.v1.ListVaultResponse.items:type_name -> kith.v1.VaultEntry
+	0, // 1: kith.v1.Vault.Put:input_type -> kith.v1.PutVaultItemRequest
+	2, // 2: kith.v1.Vault.Get:input_type -> kith.v1.GetVaultItemRequest
+	4, // 3: kith.v1.Vault.List:input_type -> kith.v1.ListVaultRequest
+	6, // 4: kith.v1.Vault.Delete:input_type -> kith.v1.DeleteVaultItemRequest
+	8, // 5: kith.v1.Vault.Expire:input_type -> kith.v1.ExpireVaultItemRequest
+	1, // 6: kith.v1.Vault.Put:output_type -> kith.v1.PutVaultItemResponse
+	3, // 7: kith.v1.Vault.Get:output_type -> kith.v1.VaultEntry
+	5, // 8: kith.v1.Vault.List:output_type -> kith.v1.ListVaultResponse
+	7, // 9: kith.v1.Vault.Delete:output_type -> kith.v1.DeleteVaultItemResponse
+	9, // 10: kith.v1.Vault.Expire:output_type -> kith.v1.ExpireVaultItemResponse
+	6, // [6:11] is the sub-list for method output_type
+	1, // [1:6] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_vault_vault_proto_init() }
@@ -796,9 +760,9 @@ func file_actors_feature_vault_vault_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_vault_vault_proto_rawDesc), len(file_actors_feature_vault_vault_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   12,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   1,
 		},
 		GoTypes:           file_actors_feature_vault_vault_proto_goTypes,
 		DependencyIndexes: file_actors_feature_vault_vault_proto_depIdxs,

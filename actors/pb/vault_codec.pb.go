@@ -75,48 +75,34 @@ func (m *DeleteVaultItemResponse) CloneVT() *DeleteVaultItemResponse {
 	return ProtoClone(m).(*DeleteVaultItemResponse)
 }
 
+func (m *ExpireVaultItemRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireVaultItemRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireVaultItemRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireVaultItemRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireVaultItemRequest) CloneVT() *ExpireVaultItemRequest {
+	return ProtoClone(m).(*ExpireVaultItemRequest)
+}
+
+func (m *ExpireVaultItemResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireVaultItemResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireVaultItemResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireVaultItemResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireVaultItemResponse) CloneVT() *ExpireVaultItemResponse {
+	return ProtoClone(m).(*ExpireVaultItemResponse)
+}
+
 func (m *VaultChanged) SizeVT() int                                  { return ProtoSize(m) }
 func (m *VaultChanged) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *VaultChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *VaultChanged) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *VaultChanged) CloneVT() *VaultChanged                       { return ProtoClone(m).(*VaultChanged) }
 
-func (m *BeginEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *BeginEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *BeginEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *BeginEncryptedFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *BeginEncryptedFileRequest) CloneVT() *BeginEncryptedFileRequest {
-	return ProtoClone(m).(*BeginEncryptedFileRequest)
-}
-
-func (m *BeginEncryptedFileResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *BeginEncryptedFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *BeginEncryptedFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *BeginEncryptedFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *BeginEncryptedFileResponse) CloneVT() *BeginEncryptedFileResponse {
-	return ProtoClone(m).(*BeginEncryptedFileResponse)
-}
-
-func (m *DeleteEncryptedFileRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DeleteEncryptedFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeleteEncryptedFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeleteEncryptedFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeleteEncryptedFileRequest) CloneVT() *DeleteEncryptedFileRequest {
-	return ProtoClone(m).(*DeleteEncryptedFileRequest)
-}
-
-func (m *DeleteEncryptedFileResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DeleteEncryptedFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeleteEncryptedFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeleteEncryptedFileResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeleteEncryptedFileResponse) CloneVT() *DeleteEncryptedFileResponse {
-	return ProtoClone(m).(*DeleteEncryptedFileResponse)
-}
+func (m *VaultItem) SizeVT() int                                  { return ProtoSize(m) }
+func (m *VaultItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *VaultItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *VaultItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *VaultItem) CloneVT() *VaultItem                          { return ProtoClone(m).(*VaultItem) }

@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -113,6 +114,21 @@ func (d *driver) planUpload() {
 		d.conv = all[d.w.rng.IntN(len(all))]
 		d.planOwn(d.caller(false), &pb.BeginFileRequest{Bytes: 9, Name: d.pick("once", "a.png", "b.png")})
 		d.pause()
+		d.planEncryptedFile(d.caller(false))
+	}
+}
+
+// planEncryptedFile plans the internal calls for an encrypted upload, which may be abandoned or deleted.
+func (d *driver) planEncryptedFile(who entity.Caller) {
+	id, server := fmt.Sprintf("%016x%016x", d.w.rng.Uint64(), d.w.rng.Uint64()), entity.Caller{Tenant: who.Tenant}
+	shard := pb.BlobIndexShard(id)
+	d.planOwn(who, &pb.CreateEncryptedFileRequest{Shard: shard, Id: id, Bytes: 9, DeleteToken: "token"})
+	d.planOwn(server, &pb.EncryptedFileProgressRequest{Shard: shard, Id: id, Received: 4})
+	if !d.oneIn(4) {
+		d.planOwn(server, &pb.FinishEncryptedFileRequest{Shard: shard, Id: id, Hash: []byte(id)})
+	}
+	if d.oneIn(2) {
+		d.planOwn(server, &pb.RemoveEncryptedFileRequest{Shard: shard, Id: id, DeleteToken: d.pick("token", "wrong")})
 	}
 }
 
@@ -183,6 +199,8 @@ func (d *driver) planSendFile(u *upload) {
 		d.planOwn(u.by, &pb.DeleteFileRequest{Ref: u.ref})
 	case d.oneIn(3) && !u.viewOnce:
 		d.planOwn(u.by, &pb.ChangeProfileRequest{FirstName: &name, Avatar: &u.ref})
+	case d.oneIn(2) && !u.viewOnce:
+		d.planOwn(u.by, &pb.PutVaultItemRequest{Name: d.pick("link", "backup"), Ref: u.ref, TtlSeconds: ttlSeconds[d.w.rng.IntN(len(ttlSeconds)-1)]})
 	}
 }
 
@@ -243,8 +261,8 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// isReferenced reports whether any message, scheduled message, profile, group photo, tribe cover, report or
-// album contains ref.
+// isReferenced reports whether any message, scheduled message, profile, group photo, tribe cover, report,
+// album or vault item contains ref.
 func (d *driver) isReferenced(ref string) bool {
 	rows := d.w.check.durable
 	return slices.ContainsFunc(rows.keys, func(key string) bool {
@@ -252,7 +270,7 @@ func (d *driver) isReferenced(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "VaultItem" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -22,12 +22,8 @@ var (
 	discards       = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
-// blobIndexName returns the entity name of the shard for a hex string. The space prevents collisions with
-// usernames.
-func blobIndexName(digits string) string { return "shard " + digits[:1] }
-
 func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
-	return entity.Name(v.Self().Tenant, blobIndexName(digits))
+	return entity.Name(v.Self().Tenant, pb.BlobIndexShard(digits))
 }
 
 func retainBlob(tx *entity.Tx, req *pb.RetainBlobRequest) (*pb.RetainBlobResponse, error) {
@@ -106,7 +102,12 @@ func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 	}
 	var each []*pb.GetBlobRequest
 	for i := range blobIndexDigits {
-		each = append(each, &pb.GetBlobRequest{Shard: blobIndexName(blobIndexDigits[i:])})
+		if digit := blobIndexDigits[i:]; blobIndexOf(v, digit) != v.Self() {
+			each = append(each, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(digit)})
+		} else { // A command cannot ask its own entity.
+			size, _ := blobIndexSizes.Get(v)
+			bytes += size.GetFileBytes()
+		}
 	}
 	for _, index := range entity.AskAll[*pb.GetBlobResponse](v, each) {
 		if index.Err != nil {
@@ -125,6 +126,9 @@ func checkBlobIndex(v *entity.View, report func(sentence string)) {
 	objects, files := uint64(0), uint64(0)
 	for _, row := range contents.Scan(v, nil) {
 		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
+	}
+	for _, f := range encryptedFiles.Scan(v, nil) {
+		objects, files = objects+storedBytes(f), files+storedBytes(f)
 	}
 	if size, _ := blobIndexSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
 		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but its counters are %d and %d", objects, files, size.GetBytes(), size.GetFileBytes()))

@@ -6,6 +6,8 @@
 //   - Its owner stores its metadata and counts the messages that use it (owner.go).
 //   - A conversation decides who may download its attachments (attachments.go).
 //   - The blob index deduplicates content and discards unreferenced objects (blob_index.go).
+//
+// The attachments of encrypted chats have no owner or conversation (encrypted_files.go).
 package files
 
 import (
@@ -21,7 +23,8 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature registers the Files service. Its consumers are implemented in internal/service/files.
+// Feature registers the Files and EncryptedFiles services. Its consumers and gateway methods are
+// implemented in internal/service/files.
 var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(begin),
 	entity.Query(upload),
@@ -41,6 +44,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(review),
 	entity.Before(beforeChangeProfile),
 	entity.Before(beforeSetFriendRules),
+	entity.Before(beforePutVaultItem),
 	entity.Before(beforeEraseAccountPage),
 	entity.Verify(pb.Kind_USER, checkOwn),
 
@@ -61,6 +65,15 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(locate),
 	entity.Query(checkAttachment),
 	entity.Query(find),
+
+	entity.Command(createEncrypted),
+	entity.Query(encryptedUpload),
+	entity.Command(progressEncrypted),
+	entity.Command(finishEncrypted),
+	entity.Command(cancelEncrypted),
+	entity.Query(locateEncrypted),
+	entity.Command(removeEncrypted),
+	entity.Command(expireEncrypted),
 
 	entity.Command(retainBlob),
 	entity.Command(releaseBlob),

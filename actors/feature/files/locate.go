@@ -89,7 +89,7 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	case awaitsScan(v, f) && !mine:
 		return nil, errFileScanPending
 	}
-	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: blobIndexName(f.Content), Content: f.Content})
+	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(f.Content), Content: f.Content})
 	if err != nil {
 		return nil, err
 	}

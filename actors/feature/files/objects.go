@@ -48,9 +48,12 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 	}
 	for _, t := range tenants {
 		for i := range blobIndexDigits {
-			if err := in.blobIndex(entity.Name(t, blobIndexName(blobIndexDigits[i:]))); err != nil {
+			if err := in.blobIndex(entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:]))); err != nil {
 				return err
 			}
+		}
+		if err := in.encrypted(t); err != nil {
+			return err
 		}
 		if err := in.users(t, in.owner); err != nil {
 			return err
@@ -63,7 +66,7 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (bytes uint64, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
-		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
+		err = errors.Join(err, in.browse(entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), func(v *entity.View) {
 			size, _ := blobIndexSizes.Get(v)
 			bytes += size.GetBytes()
 		}))
@@ -76,7 +79,7 @@ func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant,
 func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (ever bool, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
-		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
+		err = errors.Join(err, in.browse(entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), func(v *entity.View) {
 			ever = ever || blobIndexSizes.Has(v) || v.Head().Seq > 0
 		}))
 	}
@@ -88,7 +91,7 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
-		index, full := entity.Name(t, blobIndexName(blobIndexDigits[i:])), len(all)+inventoryBatch
+		index, full := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), len(all)+inventoryBatch
 		err = errors.Join(err, in.browse(index, func(v *entity.View) {
 			for key := range discards.Scan(v, nil) {
 				if all = append(all, entity.JournalEntry{Ref: index, Seq: key.Seq}); len(all) == full {
@@ -100,13 +103,21 @@ func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Te
 	return all, err
 }
 
-// UnfinishedUploads calls yield once per user with the object names of that user's unfinished uploads. It
-// stops at the first error.
+// UnfinishedUploads calls yield with the object names of all unfinished uploads, one user or encrypted file
+// at a time. It stops at the first error.
 func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
-	in := &inventory{registry: registry, rows: rows}
+	in := &inventory{registry: registry, rows: rows, yield: func(o Object) error {
+		if o.Bytes > 0 {
+			return nil
+		}
+		return yield(o.Tenant, []string{o.Name})
+	}}
 	in.policy, _ = policy.Profile("dev")
 	tenants, err := entity.ReadTenants(rows)
 	for _, t := range tenants {
+		if err == nil {
+			err = in.encrypted(t)
+		}
 		if err == nil {
 			err = in.users(t, func(ref entity.Ref) error {
 				names, err := in.unfinished(ref)
@@ -162,6 +173,22 @@ func (in *inventory) blobIndex(ref entity.Ref) error {
 		}
 		return found, false
 	})
+}
+
+// encrypted yields the objects of a tenant's encrypted files, including unfinished uploads.
+func (in *inventory) encrypted(t entity.Tenant) (err error) {
+	for i := 0; i < len(blobIndexDigits) && err == nil; i++ {
+		ref, last := entity.Name(t, pb.BlobIndexShard(blobIndexDigits[i:])), pb.EncryptedFileKey{}
+		err = in.pages(ref, func(v *entity.View) (found []Object, more bool) {
+			for key, f := range encryptedFiles.ScanAfter(v, nil, last) {
+				if last, found = key, append(found, in.object(ref, key.Id, storedBytes(f), f.Content)); len(found) == inventoryBatch {
+					return found, true
+				}
+			}
+			return found, false
+		})
+	}
+	return err
 }
 
 func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error {

@@ -281,6 +281,15 @@ func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	return nil
 }
 
+// beforePutVaultItem checks that the item's file is a complete upload of the user. The vault feature holds
+// the reference.
+func beforePutVaultItem(tx *entity.Tx, req *pb.PutVaultItemRequest) (err error) {
+	if req.Ref != "" {
+		_, _, err = usable(tx, req.Ref)
+	}
+	return err
+}
+
 // beforeEraseAccountPage deletes one batch of an erased user's files. Erasure continues until none are
 // left.
 func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {

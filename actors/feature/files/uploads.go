@@ -43,15 +43,11 @@ func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, erro
 
 // admit validates a new upload and checks it against the user's and the tenant's limits.
 func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
-	switch most := uint64(maxFileBytes.Of(tx)); {
-	case most == 0:
-		return errUploadsDisabled
-	case f.Length == 0:
-		return errFileEmpty
+	switch err := validateSize(tx, f.Length); {
+	case err != nil:
+		return err
 	case len(f.ClaimedMime) > maxMimeBytes || !utf8.ValidString(f.ClaimedMime):
 		return entity.ErrFieldInvalid.With("mime", "must be a valid media type")
-	case f.Length > most:
-		return errFileTooLarge.With(most / mib)
 	case space.Bytes+weight(f) > uint64(quotaBytes.Of(tx)):
 		return errFileQuotaExceeded.With(quotaBytes.Of(tx) / mib)
 	case int(space.Uploads) >= maxUploads.Of(tx):
@@ -61,6 +57,19 @@ func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 		return err
 	}
 	return requireTenantCapacity(tx, f.Length)
+}
+
+// validateSize checks the size of a new upload against max_file_bytes.
+func validateSize(v entity.Viewer, bytes uint64) error {
+	switch most := uint64(maxFileBytes.Of(v)); {
+	case most == 0:
+		return errUploadsDisabled
+	case bytes == 0:
+		return errFileEmpty
+	case bytes > most:
+		return errFileTooLarge.With(most / mib)
+	}
+	return nil
 }
 
 func upload(v *entity.View, req *pb.UploadRequest) (*pb.UploadResponse, error) {
@@ -76,16 +85,26 @@ func progress(tx *entity.Tx, req *pb.FileProgressRequest) (*pb.FileProgressRespo
 	if err != nil {
 		return nil, err
 	}
-	if len(req.Hash) > 0 { // Nodes can race to complete an upload, and must not overwrite a shared object with different content.
-		content := contentOf(tx, req.Hash)
-		if f.Promised != "" && f.Promised != content {
-			return nil, errUploadContentMismatch
-		}
-		f.Promised = content
+	if f.Promised, err = promise(tx, f.Promised, req.Hash); err != nil {
+		return nil, err
 	}
 	f.Received = min(req.Received, f.Length-1) // Only Finish may report the full length, which clients treat as completion.
 	put(tx, id, f)
 	return &pb.FileProgressResponse{}, nil
+}
+
+// promise returns the content hash that an upload's object must have, given the earlier promise and an
+// optional SHA-256. Nodes can race to complete an upload, and must not overwrite its object with different
+// content.
+func promise(v entity.Viewer, promised string, hash []byte) (string, error) {
+	if len(hash) == 0 {
+		return promised, nil
+	}
+	content := contentOf(v, hash)
+	if promised != "" && promised != content {
+		return "", errUploadContentMismatch
+	}
+	return content, nil
 }
 
 func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, error) {

@@ -45,6 +45,8 @@ type File struct {
 	offset   int64    // start of this size within the object
 	checksum []uint32 // the expected CRC-32C; empty if unknown
 	embedded []byte   // the content of a built-in sticker, which has no object
+
+	encrypted *encryptedFile // nil for an ordinary file
 }
 
 // Find checks that who may download the file at place, and returns it in the requested size.
@@ -54,11 +56,19 @@ func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File
 		f.Kind, f.Mime, f.Bytes = pb.FileMetadata_IMAGE, "image/webp", int64(len(f.embedded))
 		return f, nil
 	}
-	found, err := f.locate()
-	if err != nil {
+	if err := f.load(); err != nil {
 		return nil, err
 	}
-	facts := found.Metadata
+	return f, nil
+}
+
+// load checks access to the file, and fills in the properties of the requested size.
+func (f *File) load() error {
+	found, err := f.locate()
+	if err != nil {
+		return err
+	}
+	facts, size := found.Metadata, f.size
 	f.Kind, f.Mime, f.Name, f.Bytes, f.object = facts.Kind, facts.Mime, found.Name, int64(facts.Bytes), found.Object
 	switch {
 	case size == Small && facts.SmallBytes > 0:
@@ -72,7 +82,7 @@ func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File
 	if int(size) < len(facts.Checksums) {
 		f.checksum = facts.Checksums[size : size+1]
 	}
-	return f, nil
+	return nil
 }
 
 func (f *File) name() string { return Name(f.who.Tenant, f.object) }
@@ -80,6 +90,9 @@ func (f *File) name() string { return Name(f.who.Tenant, f.object) }
 func (f *File) locate() (*pb.LocateFileResponse, error) {
 	if f.service.group.Context().Err() != nil {
 		return nil, entity.ErrServerStopping
+	}
+	if f.encrypted != nil {
+		return f.encrypted.locate()
 	}
 	return call[*pb.LocateFileResponse](f.service, f.who, &pb.LocateFileRequest{File: f.place})
 }

@@ -32,7 +32,7 @@ func (u *upload) finish() error {
 	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	switch _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
+	switch err := u.record.progress(u.durable, sum); {
 	case err != nil && entity.Public(err).Code == entity.Invalid:
 		return u.refuse(wrongChecksum, err)
 	case err != nil:
@@ -41,7 +41,7 @@ func (u *upload) finish() error {
 	if err := u.recordStoreResult(u.Store.Put(u.group.Context(), u.name, object)); err != nil {
 		return err
 	}
-	switch _, err := call[*pb.FinishFileResponse](u.Service, u.who, &pb.FinishFileRequest{Ref: u.ref, Metadata: facts, Hash: sum}); {
+	switch err := u.record.finish(facts, sum); {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
 		return u.refuse(overLimit, err)
 	case err != nil:
@@ -135,7 +135,7 @@ func (u *upload) cleanImage(path string, facts *pb.FileMetadata) error {
 
 // refuse deletes an upload that can never be completed, counts the problem, and returns why.
 func (u *upload) refuse(p problem, why error) error {
-	if _, err := call[*pb.DeleteFileResponse](u.Service, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
+	if err := u.record.cancel(); err != nil {
 		return err
 	}
 	u.deleted = true

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
-	"google.golang.org/protobuf/proto"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -72,9 +71,8 @@ func (s *Service) unseal(sealed []byte, ref string) ([]byte, error) {
 	return s.links.Open(nil, nil, sealed, []byte(ref))
 }
 
-// Answer implements httpapi.Handler for Files.Link.
-func (s *Service) Answer(info *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
-	place := req.(*pb.LinkFileRequest).File
+// createLink implements Files.Link.
+func (s *Service) createLink(info *httpapi.RequestInfo, place *pb.FilePlace) (*pb.LinkFileResponse, error) {
 	if _, err := s.Find(info.Caller, place, Original); err != nil {
 		return nil, err
 	}

@@ -65,7 +65,7 @@ func (s *Service) createUpload(x *httpapi.Exchange) *httpapi.Problem {
 	x.Ctx.Response.Header.Set(fasthttp.HeaderLocation, uploadsPath+"/"+begun.Ref)
 	setUploadHeaders(x, Upload{Length: req.Bytes, Until: time.UnixMilli(begun.Until)})
 	if n := x.Ctx.Request.Header.ContentLength(); n > 0 || n == chunkedLength {
-		if p := s.writeUpload(x, begun.Ref, Chunk{Retry: true}); p != nil {
+		if p := s.writeUpload(x, ownedUpload{s, x.Caller, begun.Ref}, Chunk{Retry: true}); p != nil {
 			return p
 		}
 	}
@@ -107,34 +107,42 @@ func (s *Service) serveUpload(x *httpapi.Exchange) *httpapi.Problem {
 	if verb == fasthttp.MethodPost {
 		verb = x.Header("X-HTTP-Method-Override")
 	}
-	x.Ctx.SetStatusCode(fasthttp.StatusNoContent)
 	switch ref := x.PathValue("ref"); verb {
 	case fasthttp.MethodHead:
-		u, err := s.Resume(x.Caller, ref)
-		if err != nil {
-			return fileProblem(err)
-		}
-		setUploadHeaders(x, u)
-		x.Ctx.SetStatusCode(fasthttp.StatusOK)
-		return nil
+		return s.headUpload(x, ownedUpload{s, x.Caller, ref})
+	case fasthttp.MethodPatch:
+		return s.patchUpload(x, ownedUpload{s, x.Caller, ref})
 	case fasthttp.MethodDelete:
+		x.Ctx.SetStatusCode(fasthttp.StatusNoContent)
 		_, p := x.Call(&pb.DeleteFileRequest{Ref: ref})
 		return p
-	case fasthttp.MethodPatch:
-		offset, err := strconv.ParseUint(x.Header("Upload-Offset"), 10, 63)
-		if err != nil {
-			return httpapi.ProblemOf(errInvalidHeader.With("Upload-Offset", "must be the byte offset of this chunk"))
-		}
-		if string(x.Ctx.Request.Header.ContentType()) != tusType {
-			return httpapi.NewProblem(fasthttp.StatusUnsupportedMediaType, httpapi.ErrUnsupportedMediaType.With(tusType))
-		}
-		return s.writeUpload(x, ref, Chunk{Offset: offset})
 	}
 	return httpapi.ProblemOf(errInvalidHeader.With("X-HTTP-Method-Override", "must be HEAD, PATCH or DELETE"))
 }
 
+func (s *Service) headUpload(x *httpapi.Exchange, record uploadRow) *httpapi.Problem {
+	u, err := s.resume(x.Caller, record)
+	if err != nil {
+		return fileProblem(err)
+	}
+	setUploadHeaders(x, u)
+	return nil
+}
+
+func (s *Service) patchUpload(x *httpapi.Exchange, record uploadRow) *httpapi.Problem {
+	offset, err := strconv.ParseUint(x.Header("Upload-Offset"), 10, 63)
+	if err != nil {
+		return httpapi.ProblemOf(errInvalidHeader.With("Upload-Offset", "must be the byte offset of this chunk"))
+	}
+	if string(x.Ctx.Request.Header.ContentType()) != tusType {
+		return httpapi.NewProblem(fasthttp.StatusUnsupportedMediaType, httpapi.ErrUnsupportedMediaType.With(tusType))
+	}
+	x.Ctx.SetStatusCode(fasthttp.StatusNoContent)
+	return s.writeUpload(x, record, Chunk{Offset: offset})
+}
+
 // writeUpload appends the request body to an upload.
-func (s *Service) writeUpload(x *httpapi.Exchange, ref string, piece Chunk) *httpapi.Problem {
+func (s *Service) writeUpload(x *httpapi.Exchange, record uploadRow, piece Chunk) *httpapi.Problem {
 	c := x.Conn()
 	body := &uploadBody{conn: c, stream: x.Ctx.Request.BodyStream(), announced: int64(x.Ctx.Request.Header.ContentLength())}
 	body.maxStall = cmp.Or(s.UploadStallTimeout, stallTimeout)
@@ -143,7 +151,7 @@ func (s *Service) writeUpload(x *httpapi.Exchange, ref string, piece Chunk) *htt
 		return p
 	}
 	c.MarkBusy() // Safe because Service limits concurrent uploads.
-	u, err := s.Write(x.Caller, ref, piece)
+	u, err := s.appendChunk(x.Caller, record, piece)
 	if body.detach(); body.whole {
 		_ = x.Ctx.Request.CloseBodyStream() // Cannot fail once the body is fully read.
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"strings"
 
-	"kith/actors/pb"
 	"kith/storage/keyfile"
 	"kith/storage/objects"
 )
@@ -70,7 +69,7 @@ func (u *upload) requireOwnership() error {
 	if !u.clustered() {
 		return nil
 	}
-	found, err := call[*pb.UploadResponse](u.Service, u.who, &pb.UploadRequest{Ref: u.ref})
+	found, err := u.record.read()
 	if err == nil && found.File.Received != u.durable {
 		return errTakenOver
 	}

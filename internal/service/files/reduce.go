@@ -25,7 +25,7 @@ func (s *Service) StoreReduced(who entity.Caller, baseName string, image []byte)
 	if err != nil {
 		return "", nil, err
 	}
-	if _, err := s.Write(who, begun.Ref, Chunk{Body: func(context.Context) io.Reader { return bytes.NewReader(image) }}); err != nil {
+	if _, err := s.appendChunk(who, ownedUpload{s, who, begun.Ref}, Chunk{Body: func(context.Context) io.Reader { return bytes.NewReader(image) }}); err != nil {
 		_, deleteErr := call[*pb.DeleteFileResponse](s, who, &pb.DeleteFileRequest{Ref: begun.Ref}) // It would count toward max_uploads.
 		return "", nil, errors.Join(err, deleteErr)
 	}

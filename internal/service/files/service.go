@@ -8,6 +8,7 @@
 //
 // An incomplete upload is a local file, and its row records the durable offset. Clients use tus
 // (http_upload.go), HTTP ranges (http_download.go), and links if they cannot send a token (http_link.go).
+// The attachments of encrypted chats take the same steps, with rows that have no owner (encrypted.go).
 package files
 
 import (

@@ -61,10 +61,10 @@ func (s *Service) ObserveBegin(req *pb.BeginFileRequest, err error) {
 	}
 }
 
-// Resume returns the offset at which the client should continue. It first interrupts any earlier request
+// resume returns the offset at which the client should continue. It first interrupts any earlier request
 // for the upload, so that the offset remains valid.
-func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
-	u, err := s.lockUpload(who, ref)
+func (s *Service) resume(who entity.Caller, record uploadRow) (Upload, error) {
+	u, err := s.lockUpload(who, record)
 	if err != nil {
 		return Upload{}, err
 	}
@@ -72,15 +72,15 @@ func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
 	return u.state(), nil
 }
 
-// Write appends a chunk to an upload, and completes the upload after its last byte. Unless the chunk has a
-// checksum, bytes received before an error are kept.
-func (s *Service) Write(who entity.Caller, ref string, p Chunk) (Upload, error) {
+// appendChunk appends a chunk to an upload, and completes the upload after its last byte. Unless the chunk
+// has a checksum, bytes received before an error are kept.
+func (s *Service) appendChunk(who entity.Caller, record uploadRow, p Chunk) (Upload, error) {
 	owner, end, err := s.transfers.begin(who)
 	if err != nil {
 		return Upload{}, err
 	}
 	defer end()
-	u, err := s.lockUpload(who, ref)
+	u, err := s.lockUpload(who, record)
 	if err != nil {
 		return Upload{}, err
 	}
@@ -99,7 +99,7 @@ type upload struct {
 	*Service
 	who     entity.Caller
 	owner   *userTransfers
-	ref     string
+	record  uploadRow
 	name    string // object name
 	row     *pb.OwnFile
 	durable uint64
@@ -112,16 +112,16 @@ type upload struct {
 
 // lockUpload locks an upload and then rereads its row. Deletion takes the same lock, so nothing can be
 // written to a deleted upload.
-func (s *Service) lockUpload(who entity.Caller, ref string) (*upload, error) {
-	found, err := call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: ref})
+func (s *Service) lockUpload(who entity.Caller, record uploadRow) (*upload, error) {
+	found, err := record.read()
 	if err != nil {
 		return nil, err
 	}
-	u := &upload{Service: s, who: who, ref: ref, name: Name(who.Tenant, found.Object)}
+	u := &upload{Service: s, who: who, record: record, name: Name(who.Tenant, found.Object)}
 	if u.preempted, u.release, err = s.locks.take(s.group.Context(), u.name); err != nil {
 		return nil, err
 	}
-	if found, err = call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: ref}); err != nil {
+	if found, err = record.read(); err != nil {
 		u.release()
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (u *upload) write(p Chunk) (err error) {
 		return err
 	}
 	if u.durable < u.row.Received { // Reset the stored offset first, or new bytes could be mistaken for the lost ones.
-		if _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
+		if err := u.record.progress(0, nil); err != nil {
 			return err
 		}
 	}
@@ -253,7 +253,7 @@ func (u *upload) checkpoint(end uint64) error {
 	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	if _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: end}); err != nil {
+	if err := u.record.progress(end, nil); err != nil {
 		return err
 	}
 	u.durable = end

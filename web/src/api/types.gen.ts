@@ -716,6 +716,16 @@ export interface Methods {
   /** Openable reports whether the caller can still open a view-once image, without opening it. */
   'Files.Openable': [OpenableRequest, OpenableResponse];
   /**
+   * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
+   * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
+   *
+   * It fails with `file_too_large` above `max_file_bytes`, and with `encryption_disabled` if the tenant does
+   * not allow end-to-end encryption. The size counts toward the caller's daily upload budget.
+   */
+  'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
+  /** Delete deletes a file or cancels its upload. Deleting a missing file has no effect. */
+  'EncryptedFiles.Delete': [DeleteEncryptedFileRequest, DeleteEncryptedFileResponse];
+  /**
    * Create adds a folder after the caller's other folders. It fails with `too_many_folders` beyond
    * `max_folders`.
    */
@@ -1869,13 +1879,6 @@ export interface Methods {
   'Vault.List': [ListVaultRequest, ListVaultResponse];
   /** Delete deletes an item and its file, and emits VaultChanged. Deleting a missing item has no effect. */
   'Vault.Delete': [DeleteVaultItemRequest, DeleteVaultItemResponse];
-  /**
-   * Begin starts a resumable upload. Send the content with the tus protocol to /v1/encrypted-uploads/<id>.
-   * Any signed-in user who knows the ID can then download it from /v1/encrypted-files/<id>.
-   */
-  'EncryptedFiles.Begin': [BeginEncryptedFileRequest, BeginEncryptedFileResponse];
-  /** Delete deletes a file. Deleting a missing file has no effect. */
-  'EncryptedFiles.Delete': [DeleteEncryptedFileRequest, DeleteEncryptedFileResponse];
 }
 
 /** Read-only methods. All other methods are commands, which accept a request_id. */
@@ -6288,6 +6291,27 @@ export type OwnFileState =
   /** The scanner rejected the file, and its content was deleted. */
   | 'REFUSED';
 
+export interface BeginEncryptedFileRequest {
+  /** The size of the encrypted file. */
+  bytes?: number;
+}
+
+export interface BeginEncryptedFileResponse {
+  /** 32 random hex digits. */
+  id?: string;
+  /** Authorizes Delete. */
+  delete_token?: string;
+  /** When the file is deleted, in Unix milliseconds. It is always midnight UTC. */
+  expires_at?: number;
+}
+
+export interface DeleteEncryptedFileRequest {
+  id?: string;
+  delete_token?: string;
+}
+
+export type DeleteEncryptedFileResponse = Record<string, never>;
+
 /** A ChatFolder is a named filter for the chat list. */
 export interface ChatFolder {
   /** Unique for the user, and never reused. */
@@ -10691,6 +10715,7 @@ export interface PutVaultItemRequest {
 }
 
 export interface PutVaultItemResponse {
+  /** The item's new version. Versions increase, but are not consecutive. */
   version?: number;
 }
 
@@ -10725,25 +10750,4 @@ export type DeleteVaultItemResponse = Record<string, never>;
 
 /** VaultChanged is sent to a user's devices when an item is stored or deleted. */
 export type VaultChanged = Record<string, never>;
-
-export interface BeginEncryptedFileRequest {
-  /** The size of the encrypted file. */
-  bytes?: number;
-}
-
-export interface BeginEncryptedFileResponse {
-  /** 32 random hex digits. */
-  id?: string;
-  /** Authorizes Delete. */
-  delete_token?: string;
-  /** Unix milliseconds. */
-  expires_at?: number;
-}
-
-export interface DeleteEncryptedFileRequest {
-  id?: string;
-  delete_token?: string;
-}
-
-export type DeleteEncryptedFileResponse = Record<string, never>;
 

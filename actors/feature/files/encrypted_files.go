@@ -1,0 +1,189 @@
+package files
+
+import (
+	"crypto/hmac"
+	"time"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/policy"
+	"kith/actors/user"
+)
+
+// An encrypted file has no owner, so its row is in the blob index. The commands in this file must not store
+// their caller: they have no request IDs, send no tells, and set only anonymous timers.
+
+var encryptedFileTTL = policy.NewDuration("encrypted_file_ttl", 30*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
+	About: "is how long the attachments of encrypted chats are stored, unless file_ttl is shorter. They are deleted at the following midnight (UTC). " +
+		"A change affects only new files. The default matches WhatsApp's limit for undelivered messages."})
+
+var encryptedFiles = entity.TableBy[pb.EncryptedFileKey]()
+
+func createEncrypted(tx *entity.Tx, req *pb.CreateEncryptedFileRequest) (*pb.CreateEncryptedFileResponse, error) {
+	if !user.Encryption.Of(tx) {
+		return nil, user.ErrEncryptionDisabled
+	}
+	if err := validateSize(tx, req.Bytes); err != nil {
+		return nil, err
+	}
+	if err := tx.ChargeUpload(int64(max(minWeight, req.Bytes))); err != nil {
+		return nil, err
+	}
+	if err := requireTenantCapacity(tx, req.Bytes); err != nil {
+		return nil, err
+	}
+	if encryptedFiles.Has(tx, pb.EncryptedFileKey{Id: req.Id}) {
+		return nil, entity.ErrFieldInvalid.With("id", "is already in use")
+	}
+	f := &pb.EncryptedFile{Bytes: req.Bytes, DeleteTokenHash: hashDeleteToken(tx, req.DeleteToken)}
+	f.ExpiresAt, f.UploadUntil = encryptedDeadlines(tx)
+	putEncrypted(tx, req.Id, f)
+	return &pb.CreateEncryptedFileResponse{ExpiresAt: f.ExpiresAt}, nil
+}
+
+func encryptedUpload(v *entity.View, req *pb.EncryptedUploadRequest) (*pb.UploadResponse, error) {
+	f, ok := encryptedFiles.Get(v, pb.EncryptedFileKey{Id: req.Id})
+	if !ok {
+		return nil, errFileNotFound
+	}
+	file := &pb.OwnFile{Length: f.Bytes, Received: f.Received, Original: true}
+	if isComplete(f) {
+		file.State = pb.OwnFile_READY
+	} else {
+		file.Due = encryptedDue(f)
+	}
+	return &pb.UploadResponse{File: file, Object: req.Id}, nil
+}
+
+func progressEncrypted(tx *entity.Tx, req *pb.EncryptedFileProgressRequest) (*pb.FileProgressResponse, error) {
+	f, err := unfinishedEncrypted(tx, req.Id)
+	if err != nil {
+		return nil, err
+	}
+	if f.Content, err = promise(tx, f.Content, req.Hash); err != nil {
+		return nil, err
+	}
+	f.Received = min(req.Received, f.Bytes-1) // Only Finish may complete the file.
+	encryptedFiles.Put(tx, pb.EncryptedFileKey{Id: req.Id}, f)
+	return &pb.FileProgressResponse{}, nil
+}
+
+func finishEncrypted(tx *entity.Tx, req *pb.FinishEncryptedFileRequest) (*pb.FinishFileResponse, error) {
+	f, err := unfinishedEncrypted(tx, req.Id)
+	if err != nil {
+		return nil, err
+	}
+	if err := requireTenantCapacity(tx, f.Bytes); err != nil { // Concurrent uploads may have used up the space since Begin.
+		return nil, err
+	}
+	f.Received, f.UploadUntil, f.Content, f.Checksums = f.Bytes, 0, contentOf(tx, req.Hash), req.Checksums
+	putEncrypted(tx, req.Id, f)
+	resize(tx, int64(f.Bytes), int64(f.Bytes))
+	return &pb.FinishFileResponse{}, nil
+}
+
+func cancelEncrypted(tx *entity.Tx, req *pb.CancelEncryptedUploadRequest) (*pb.DeleteEncryptedFileResponse, error) {
+	f, err := unfinishedEncrypted(tx, req.Id)
+	if err != nil {
+		return nil, err
+	}
+	dropEncrypted(tx, req.Id, f)
+	return &pb.DeleteEncryptedFileResponse{}, nil
+}
+
+func locateEncrypted(v *entity.View, req *pb.LocateEncryptedFileRequest) (*pb.LocateFileResponse, error) {
+	switch f, ok := encryptedFiles.Get(v, pb.EncryptedFileKey{Id: req.Id}); {
+	case !ok:
+		return nil, errFileDeleted
+	case !isComplete(f):
+		return nil, errUploadIncomplete
+	default:
+		return &pb.LocateFileResponse{Object: req.Id, Metadata: &pb.FileMetadata{Mime: "application/octet-stream", Bytes: f.Bytes, Checksums: f.Checksums}}, nil
+	}
+}
+
+func removeEncrypted(tx *entity.Tx, req *pb.RemoveEncryptedFileRequest) (*pb.DeleteEncryptedFileResponse, error) {
+	if f, ok := encryptedFiles.Get(tx, pb.EncryptedFileKey{Id: req.Id}); ok {
+		if !hmac.Equal(f.DeleteTokenHash, hashDeleteToken(tx, req.DeleteToken)) {
+			return nil, entity.ErrFieldInvalid.With("delete_token", "does not belong to this file")
+		}
+		dropEncrypted(tx, req.Id, f)
+	}
+	return &pb.DeleteEncryptedFileResponse{}, nil
+}
+
+func expireEncrypted(tx *entity.Tx, req *pb.ExpireEncryptedFileRequest) (*pb.ExpireFileResponse, error) {
+	switch f, ok := encryptedFiles.Get(tx, pb.EncryptedFileKey{Id: req.Id}); {
+	case !ok:
+	case encryptedDue(f) <= tx.Now().UnixMilli():
+		dropEncrypted(tx, req.Id, f)
+	default: // The timer fired early, because the clock was set back. The deadlines may be far ahead.
+		expiresAt, uploadUntil := encryptedDeadlines(tx)
+		f = f.CloneVT()
+		f.ExpiresAt, f.UploadUntil = min(f.ExpiresAt, expiresAt), min(f.UploadUntil, uploadUntil)
+		putEncrypted(tx, req.Id, f)
+	}
+	return &pb.ExpireFileResponse{}, nil
+}
+
+// unfinishedEncrypted returns a mutable copy of an unfinished upload. Every change except deletion goes
+// through it, so recipients who know a file's ID cannot modify the file.
+func unfinishedEncrypted(tx *entity.Tx, id string) (*pb.EncryptedFile, error) {
+	switch f, ok := encryptedFiles.Get(tx, pb.EncryptedFileKey{Id: id}); {
+	case !ok:
+		return nil, errFileNotFound
+	case isComplete(f):
+		return nil, errUploadAlreadyComplete
+	default:
+		return f.CloneVT(), nil
+	}
+}
+
+func isComplete(f *pb.EncryptedFile) bool { return f.Received == f.Bytes }
+
+// storedBytes returns the size of the file's object, or zero if the upload is unfinished.
+func storedBytes(f *pb.EncryptedFile) uint64 {
+	if isComplete(f) {
+		return f.Bytes
+	}
+	return 0
+}
+
+func hashDeleteToken(v entity.Viewer, token string) []byte {
+	return v.KeyedHash("encrypted file delete tokens", token)
+}
+
+// encryptedDeadlines returns the deadlines of an upload that begins now, in Unix milliseconds.
+func encryptedDeadlines(tx *entity.Tx) (expiresAt, uploadUntil int64) {
+	roundUp := func(wait, unit time.Duration) int64 { return tx.Now().Add(wait + unit - 1).Truncate(unit).UnixMilli() }
+	life := encryptedFileTTL.Of(tx)
+	if most := conversation.FileTTL.Of(tx); most != policy.Unlimited {
+		life = min(life, most)
+	}
+	return roundUp(life, day), roundUp(uploadTTL.Of(tx), time.Hour)
+}
+
+// encryptedDue returns when the file is deleted, in Unix milliseconds.
+func encryptedDue(f *pb.EncryptedFile) int64 {
+	if isComplete(f) {
+		return f.ExpiresAt
+	}
+	return min(f.ExpiresAt, f.UploadUntil)
+}
+
+// putEncrypted stores a file and sets its expiry timer.
+func putEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
+	key := pb.EncryptedFileKey{Id: id}
+	encryptedFiles.Put(tx, key, f)
+	tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(encryptedDue(f)), &pb.ExpireEncryptedFileRequest{Id: id})
+}
+
+// dropEncrypted deletes a file, its timer and its object or partial upload.
+func dropEncrypted(tx *entity.Tx, id string, f *pb.EncryptedFile) {
+	key := pb.EncryptedFileKey{Id: id}
+	encryptedFiles.Delete(tx, key)
+	tx.CancelTimer(key.AppendTo(nil), &pb.ExpireEncryptedFileRequest{})
+	resize(tx, -int64(storedBytes(f)), -int64(storedBytes(f)))
+	discardObject(tx, id)
+}
