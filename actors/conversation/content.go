@@ -21,8 +21,11 @@ const mention = "mention"
 // accepted and stored unchanged. own lists the content types that the calling feature has declared; their
 // ContentRules are skipped.
 func ValidateContent(v entity.Viewer, c *pb.Content, own ...string) error {
+	if c.GetEncrypted() != nil || v.Self().Kind == pb.Kind_CONVERSATION && Of(v).GetEncrypted() {
+		return validateEncrypted(v, c)
+	}
 	p := v.Policy()
-	if err := validateSize(p, c); err != nil {
+	if err := validateSize(c, maxContentBytes.Of(p)); err != nil {
 		return err
 	}
 	switch t := c.GetType().(type) {
@@ -142,13 +145,13 @@ func validateEntities(v entity.Viewer, entities []*pb.TextEntity, units int, own
 func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) error {
 	units := UTF16Units(text)
 	return firstError(validateLength(v.Policy(), text, units), validateEntities(v, entities, units, nil),
-		validateSize(v.Policy(), &pb.Text{Text: text, Entities: entities}))
+		validateSize(&pb.Text{Text: text, Entities: entities}, maxContentBytes.Of(v)))
 }
 
 // validateSize limits the size of m both as protobuf and as JSON. A dialog and its latest messages must
 // fit in one frame, so a single oversized message would block sync for every recipient.
-func validateSize(p *policy.Policy, m entity.Message) error {
-	size, most := m.SizeVT(), maxContentBytes.Of(p)
+func validateSize(m entity.Message, most int) error {
+	size := m.SizeVT()
 	switch escaped := most + most/2; {
 	case size > most:
 		return errMessageTooLarge.With(most)
@@ -174,7 +177,7 @@ func TruncateText(v entity.Viewer, text string) string {
 	fits := func(n int) bool {
 		t := entity.Truncate(text, n)
 		return validateLength(v.Policy(), t, UTF16Units(t)) == nil && len(t)+around <= maxContentBytes.Of(v) &&
-			validateSize(v.Policy(), pb.TextContent(t)) == nil
+			validateSize(pb.TextContent(t), maxContentBytes.Of(v)) == nil
 	}
 	if fits(len(text)) {
 		return text

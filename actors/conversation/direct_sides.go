@@ -44,7 +44,7 @@ func InitDirect(tx *entity.Tx, said entity.Message, me, other string, side pb.Si
 func enrollClosed(tx *entity.Tx, info *pb.Conversation, user string) {
 	key, m := editOrCreateMember(tx, info, user)
 	Members.Put(tx, key, m)
-	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true})
+	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{ConversationId: tx.Self().ID, UserId: user, Unaware: true, Encrypted: info.Encrypted})
 }
 
 // SideOf returns the side of a current or former member of a direct conversation.
@@ -140,7 +140,7 @@ func showMarker(tx *entity.Tx, m *pb.Member) {
 
 func tellSide(tx *entity.Tx, info *pb.Conversation, user, peer string, side pb.Side, gone bool) {
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogSideChangedRequest{
-		ConversationId: tx.Self().ID, Turn: info.Turns, Peer: peer, UserId: user, Side: side, Gone: gone,
+		ConversationId: tx.Self().ID, Turn: info.Turns, Peer: peer, UserId: user, Side: side, Gone: gone, Encrypted: info.Encrypted,
 		Silent: info.Silent != 0 && Name(tx, info.Silent) == user,
 		Asks:   info.Turns == 1 && info.Asked != 0 && user == tx.Caller().User,
 	})

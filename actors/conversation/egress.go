@@ -65,10 +65,12 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 	return nil
 }
 
-// CheckRetention is the part of Check that no permission overrides: it rejects ephemeral and
-// protected messages.
+// CheckRetention is the part of Check that no permission overrides: it rejects encrypted,
+// ephemeral and protected messages.
 func (o *EgressFilter) CheckRetention(seq uint64, sent *pb.MessageSent) error {
 	switch {
+	case Of(o.v).GetEncrypted():
+		return ErrEncryptedChatUnsupported
 	case o.protects(seq):
 		return errProtectedChatDisallowsAI
 	case o.parent.GetEphemeral() || IsEphemeral(sent):

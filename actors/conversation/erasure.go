@@ -25,6 +25,7 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 	}
 	if CurrentMembers.Has(tx, pb.CurrentMemberKey(key)) {
 		info.Members--
+		changeRoster(info)
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	}

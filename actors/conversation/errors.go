@@ -42,6 +42,8 @@ var (
 		"a post can have at most {limit} photos and videos")
 	errTooManyTextEntities = entity.DefineError(entity.TooLarge, "too_many_text_entities",
 		"the text has too much formatting; use at most {limit} styles, links and mentions")
+	errRosterChanged = entity.DefineError(entity.Conflict, "roster_changed",
+		"the members of this chat or their devices have changed; encrypt the message again")
 	errSlowModeWait = entity.DefineError(entity.TooLarge, "slow_mode_wait",
 		"slow mode is on; you can send your next message in {seconds}")
 	errMentionAllWait = entity.DefineError(entity.TooLarge, "mention_all_wait",
@@ -154,4 +156,13 @@ var (
 		"follow this user to comment on their posts")
 	errCommentRequiresMembership = entity.DefineError(entity.Denied, "comment_requires_membership",
 		"join the tribe to comment")
+)
+
+var (
+	// ErrEncryptedChatUnsupported means that a request needs content that the server cannot have.
+	ErrEncryptedChatUnsupported = entity.DefineError(entity.Denied, "encrypted_chat_unsupported",
+		"this is not available in end-to-end encrypted chats, because the server cannot read them")
+	// ErrChatNotEncrypted means that a request is valid only for an end-to-end encrypted conversation.
+	ErrChatNotEncrypted = entity.DefineError(entity.Invalid, "chat_not_encrypted",
+		"this chat is not end-to-end encrypted")
 )

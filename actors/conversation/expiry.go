@@ -14,7 +14,12 @@ import (
 // whether there were any. It reads each event of the range once, or twice if there are
 // messages before it, so callers must split long ranges. The range must end before the
 // events of this Step.
-func Expire(tx *entity.Tx, from, through uint64) bool {
+func Expire(tx *entity.Tx, from, through uint64) bool { return expire(tx, from, through, false) }
+
+// ExpireMetadata is like Expire for encrypted messages, but tells clients to keep their copies.
+func ExpireMetadata(tx *entity.Tx, from, through uint64) { expire(tx, from, through, true) }
+
+func expire(tx *entity.Tx, from, through uint64, metadataOnly bool) bool {
 	first := firstMessage(tx, from)
 	last := MessageAt(&tx.View, through)
 	if first.Seq == 0 || first.Seq > last.Seq {
@@ -26,7 +31,7 @@ func Expire(tx *entity.Tx, from, through uint64) bool {
 		expireAmong(tx, first, last)
 	}
 	tx.DropMessages(first.Seq, last.Seq)
-	tx.EmitAnonymous(&pb.MessagesExpired{From: first.Seq, Through: last.Seq})
+	tx.EmitAnonymous(&pb.MessagesExpired{From: first.Seq, Through: last.Seq, MetadataOnly: metadataOnly})
 	return true
 }
 

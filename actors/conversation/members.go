@@ -47,7 +47,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 	seq := tx.Head().Seq
 	switch {
 	case info.Large:
-	case int(info.Members) > largeAbove.Of(tx):
+	case int(info.Members) > largeAbove.Of(tx) && !info.Encrypted: // Every device must receive encrypted messages.
 		seq = tx.EmitAnonymous(&pb.BecameLarge{}) // Emit before setting Large, so that all members receive it.
 		info = Info.Edit(tx)
 		info.Large = true
@@ -57,7 +57,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 		recordJoin(tx, seq, how, users)
 	}
 	for _, user := range users {
-		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf})
+		tx.Tell(entity.User(tx.Self().Tenant, user), &pb.DialogJoinedRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: user, PageOf: info.PageOf, Encrypted: info.Encrypted})
 	}
 	if info.Type == pb.Conversation_TRIBE || info.Type == pb.Conversation_GROUP && info.ParentId != 0 {
 		entered, _ := entity.Defined[tribeJoinHook](tx, "tribes")
@@ -137,6 +137,9 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 	if err := RequireEligible(tx, user); err != nil {
 		return err
 	}
+	if entity.IsAssistant(user) && info.Encrypted {
+		return ErrEncryptedChatUnsupported
+	}
 	if entity.IsAssistant(user) && info.Type != pb.Conversation_DIRECT && info.Type != pb.Conversation_GROUP {
 		return errAssistantRequiresGroup
 	}
@@ -153,6 +156,7 @@ func activateMember(tx *entity.Tx, info *pb.Conversation, user string, role pb.R
 	putMember(tx, key, m)
 	CurrentMembers.Put(tx, pb.CurrentMemberKey(key), &pb.CurrentMember{From: m.Readable[len(m.Readable)-1].From})
 	info.Members++
+	changeRoster(info)
 	return nil
 }
 
@@ -247,6 +251,7 @@ func deactivateMember(tx *entity.Tx, info *pb.Conversation, key pb.MemberKey, se
 	putMember(tx, key, m)
 	CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	info.Members--
+	changeRoster(info)
 	tx.Tell(entity.User(tx.Self().Tenant, m.UserId), &pb.DialogLeftRequest{ConversationId: tx.Self().ID, Seq: seq, UserId: m.UserId})
 }
 

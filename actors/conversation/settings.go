@@ -67,6 +67,8 @@ func Validate(p *policy.Policy, info *pb.Conversation) error {
 		return entity.ErrFieldInvalid.With("slow_mode_seconds", "can be set only in a group")
 	case pb.JoinRule_name[int32(info.JoinRule)] == "":
 		return entity.ErrFieldInvalid.With("join_rule", "must be INVITED, OPEN or BY_REQUEST")
+	case info.Encrypted && !info.HistoryHidden: // New members have no keys for earlier messages.
+		return ErrEncryptedChatUnsupported
 	case info.Username != "" && (info.HistoryHidden || info.JoinRule == pb.JoinRule_INVITED):
 		return errSettingRequiresPrivateChat
 	case info.Type == pb.Conversation_CHANNEL && info.Permissions.Send < pb.Role_ADMIN:

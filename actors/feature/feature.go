@@ -19,12 +19,14 @@ import (
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
 	"kith/actors/feature/encounters"
+	"kith/actors/feature/encryption"
 	"kith/actors/feature/feed"
 	"kith/actors/feature/files"
 	"kith/actors/feature/folders"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/keys"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
 	"kith/actors/feature/meetups"
@@ -80,6 +82,8 @@ var All = []entity.Feature{
 	pages.Feature,
 	tribes.Feature,
 	messages.Feature,
+	keys.Feature,
+	encryption.Feature,
 	files.Feature,
 	stickers.Feature,
 	pins.Feature,

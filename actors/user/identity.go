@@ -17,3 +17,15 @@ var Encryption = policy.NewBool("end_to_end_encryption", true, policy.Setting[bo
 // ErrEncryptionDisabled means that the tenant has turned Encryption off.
 var ErrEncryptionDisabled = entity.DefineError(entity.Denied, "encryption_disabled",
 	"end-to-end encryption is turned off on this server")
+
+var encryptDirects = policy.NewBool("encrypt_directs", false, policy.Setting[bool]{
+	Profiles: map[string]bool{"baba": true},
+	About: "encrypts every new direct conversation end to end, except those with an assistant. Existing conversations do not " +
+		"change. It requires end_to_end_encryption."})
+
+// EncryptsDirects reports whether the tenant's new direct conversations are end-to-end encrypted.
+func EncryptsDirects(p policy.Provider) bool { return Encryption.Of(p) && encryptDirects.Of(p) }
+
+// ErrAddressNotFound means that the calling device has not published the address in the request.
+var ErrAddressNotFound = entity.DefineError(entity.NotFound, "address_not_found",
+	"this device's encryption keys are not registered; publish them again")

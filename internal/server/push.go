@@ -5,6 +5,8 @@ import (
 
 	"kith/actors/host"
 	"kith/actors/tenancy"
+	"kith/gateway/httpapi"
+	"kith/internal/service/mailbox"
 	"kith/internal/service/push"
 )
 
@@ -23,6 +25,10 @@ func (n *Node) pushService() service {
 		StepDown:  func() { n.push.Yield() },
 		Stop:      func(ctx context.Context) error { n.push.Stop(ctx); return nil },
 	}
+}
+
+func (n *Node) mountMailbox(h *httpapi.Server) error {
+	return mailbox.New(mailbox.Deps{Registry: n.registry, Node: n.Host, Notify: n.push.NotifyMailbox}).Mount(h)
 }
 
 func (n *Node) pushSettings(t *tenancy.Tenant) push.Config {

@@ -97,6 +97,8 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	info := &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()}
 	if entity.IsAssistant(other) {
 		info.Assistant = other
+	} else {
+		info.Encrypted = user.EncryptsDirects(tx)
 	}
 	conversation.Info.Put(tx, info)
 	return resp, conversation.InitDirect(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)

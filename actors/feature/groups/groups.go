@@ -17,6 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/user"
 )
 
 // Feature is the groups feature.
@@ -129,7 +130,10 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 		Type: pb.Conversation_GROUP, CreatedAt: tx.Now().UnixMilli(),
 		Name: req.Name, Announcement: req.Announcement,
 		Permissions:   &pb.Permissions{Send: pb.Role_MEMBER, Invite: pb.Role_MEMBER, ChangeInfo: pb.Role_ADMIN, Pin: pb.Role_ADMIN},
-		HistoryHidden: req.HistoryHidden, JoinRule: pb.JoinRule_INVITED,
+		HistoryHidden: req.HistoryHidden || req.Encrypted, JoinRule: pb.JoinRule_INVITED, Encrypted: req.Encrypted,
+	}
+	if req.Encrypted && !user.Encryption.Of(tx) {
+		return nil, user.ErrEncryptionDisabled
 	}
 	if req.JoinRule != pb.JoinRule_JOIN_RULE_UNSPECIFIED {
 		info.JoinRule = req.JoinRule
@@ -170,7 +174,7 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 		ConversationId: req.ConversationId, Name: info.Name, Photo: info.Photo, Announcement: info.Announcement,
 		Members: info.Members, Permissions: info.Permissions.CloneVT(), HistoryHidden: info.HistoryHidden,
 		JoinRule: info.JoinRule, CreatedAt: info.CreatedAt, Role: me.Role, Username: info.Username, SlowModeSeconds: info.SlowModeSeconds,
-		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId,
+		Type: info.Type, Signatures: info.Signatures, Large: info.Large, TribeId: info.ParentId, Encrypted: info.Encrypted,
 		Me: cardOf(v, me, true), OriginalsKeptMs: conversation.OriginalsRetention(v).Milliseconds(),
 	}
 	for _, role := range info.Roles {
@@ -193,7 +197,7 @@ func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupRespons
 	info := conversation.Of(v)
 	resp := &pb.GetGroupResponse{
 		ConversationId: req.ConversationId, Type: info.Type, Name: info.Name, Photo: info.Photo, Members: info.Members, JoinRule: info.JoinRule,
-		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)),
+		NeedsApproval: way.how == pb.Admission_APPROVED, Requested: isOpen(v, requestOf(v, v.Caller().User)), Encrypted: info.Encrypted,
 	}
 	if info.Type != pb.Conversation_TRIBE { // A tribe shows non-members its description instead.
 		resp.Announcement = info.Announcement

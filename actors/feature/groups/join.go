@@ -191,6 +191,8 @@ func requireRoom(tx *entity.Tx, more int) error {
 	most := maxGroupMembers.Of(tx)
 	if info.GetType() == pb.Conversation_CHANNEL {
 		most = maxSubscribers.Of(tx)
+	} else if info.GetEncrypted() {
+		most = min(most, conversation.MaxEncryptedMembers)
 	}
 	if int(info.GetMembers())+more > most {
 		return errTooManyMembers.With(most)

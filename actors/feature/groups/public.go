@@ -61,6 +61,8 @@ func makePublic(tx *entity.Tx, username string) error {
 // requireMayPublish returns an error if the caller, who is the owner, may not make the chat public.
 func requireMayPublish(tx *entity.Tx) error {
 	switch info := conversation.Of(tx); {
+	case info.Encrypted:
+		return conversation.ErrEncryptedChatUnsupported
 	case !conversation.PublicChats.Of(tx):
 		return errPublicChatsDisabled
 	case info.Type == pb.Conversation_TRIBE || info.ParentId != 0:

@@ -101,7 +101,7 @@ func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.
 
 // onMessageSent enforces content rights. It is a hook so that it covers messages from every feature.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
-	if err := conversation.RequireContent(tx, message.Content); err != nil {
+	if err := conversation.RequireContent(tx, message.Content); err != nil || conversation.IsQuiet(message) {
 		return err
 	}
 	return conversation.EnforceSlowMode(tx)

@@ -141,7 +141,7 @@ func readForForward(v entity.Viewer, req *pb.ReadForForwardRequest) (*pb.ReadFor
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	if err := conversation.RequireUnprotected(v, slices.Max(append([]uint64{0}, req.Seqs...))); err != nil {
+	if err := cmp.Or(conversation.RequireUnencrypted(v), conversation.RequireUnprotected(v, slices.Max(append([]uint64{0}, req.Seqs...)))); err != nil {
 		return nil, err
 	}
 	switch most := maxForwards.Of(v); {

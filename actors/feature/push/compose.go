@@ -24,6 +24,8 @@ const (
 	maxNameChars = 40
 	// collapseKeyBytes encodes to 16 characters, within the 32 allowed in Web Push's Topic header.
 	collapseKeyBytes = 12
+	// mailboxTag is the tag of the notification for secret chats.
+	mailboxTag = "m"
 )
 
 // conversationViews maps conversation ids to the user's view of them. The value is nil if the user
@@ -192,6 +194,9 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		return nil, err
 	}
 	d, ok := deviceOf(v, req.DeviceId)
+	if ok && req.Mailbox {
+		return composeForMailbox(v, d), nil
+	}
 	n := d.next(v)
 	if !ok || n == nil {
 		return &pb.ComposePushResponse{}, nil
@@ -224,8 +229,27 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 		out.Seq, out.Post = n.Post, 0
 	}
 	resp.Notification, resp.Address, resp.Language, resp.Tags = out, address, s.GetLanguage(), uint32(len(d.Notices))
-	resp.CollapseKey = base64.RawURLEncoding.EncodeToString(v.KeyedHash("push tag", v.Caller().User, out.Tag)[:collapseKeyBytes])
+	resp.CollapseKey = collapseKey(v, out.Tag)
 	return resp, nil
+}
+
+// composeForMailbox returns the notification for a secret chat. It bypasses the queue, whose timestamps could
+// link the recipient to the sender. Only this device can show the message, so other devices do not hold it back.
+func composeForMailbox(v *entity.View, d device) *pb.ComposePushResponse {
+	s, _ := settings.Get(v)
+	active, _ := foreground.Get(v)
+	address := open(v, d.id, d.token.Sealed)
+	if address == nil || silenced(v, 0) || inForeground(v) && active.Device == d.id || len(user.Requirements(v)) > 0 {
+		return &pb.ComposePushResponse{}
+	}
+	return &pb.ComposePushResponse{
+		Notice: &pb.PushNotice{}, Notification: &pb.PushNotification{Type: "show", Tag: mailboxTag}, Phrase: newMessage,
+		Target: d.target(), Address: address, Language: s.GetLanguage(), CollapseKey: collapseKey(v, mailboxTag), Tags: uint32(len(d.Notices)) + 1,
+	}
+}
+
+func collapseKey(v entity.Viewer, tag string) string {
+	return base64.RawURLEncoding.EncodeToString(v.KeyedHash("push tag", v.Caller().User, tag)[:collapseKeyBytes])
 }
 
 func tag(n *pb.PushNotice) string {

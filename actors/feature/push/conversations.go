@@ -264,7 +264,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
 		e, sent, err := conversation.MessageWithin(v, seq, scope)
-		if err != nil || sent.Content == nil || e.By == me.UserId {
+		if err != nil || sent.Content == nil || e.By == me.UserId || conversation.IsQuiet(sent) {
 			return
 		}
 		next := &pb.PushPeekResponse_Message{Seq: seq, By: e.By, Mentions: mentions, Edited: sent.Edited, Silent: sent.Silent}

@@ -49,7 +49,7 @@ func readLog(v *entity.View) *logSummary {
 	v.MessagesAfter(0, func(e *entity.Event) bool {
 		log.own[e.By] = e.Ordinal()
 		sent, ok := e.Body.(*pb.MessageSent)
-		if ok && sent.Revoked || conversation.IsRestrictedPost(v, e.Seq) {
+		if ok && sent.Revoked || conversation.IsQuiet(sent) || conversation.IsRestrictedPost(v, e.Seq) {
 			return true
 		}
 		log.ordinals, log.seqs = append(log.ordinals, e.Ordinal()), append(log.seqs, e.Seq)

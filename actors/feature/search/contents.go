@@ -32,7 +32,7 @@ func kindsOf(c *pb.Content) (kinds []pb.SearchFilter_Kind) {
 	if c.GetLocation() != nil || c.GetLive() != nil {
 		return []pb.SearchFilter_Kind{pb.SearchFilter_LOCATION}
 	}
-	if c.GetType() == nil || c.GetSticker() != nil || c.GetSharedPost() != nil {
+	if c.GetType() == nil || c.GetSticker() != nil || c.GetSharedPost() != nil || c.GetEncrypted() != nil {
 		return nil
 	}
 	needs := conversation.RequiredRights(c)

@@ -14,6 +14,9 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
+	if err := conversation.RequireUnencrypted(v); err != nil {
+		return nil, err
+	}
 	return findPage(req.Filter, req.Cursor, req.Limit, func(p *page) (next uint64, err error) {
 		said, err := part(v, p.partIn(v.Self().ID, 1))
 		if err == nil {

@@ -15,7 +15,7 @@ import (
 
 func (fx *fixture) badge(user string) uint64 {
 	fx.t.Helper()
-	unread, counted := fx.worker.badgeOf(deviceKey{fx.tenant, user, "phone"})
+	unread, counted := fx.worker.badgeOf(deviceKey{tenant: fx.tenant, user: user, device: "phone"})
 	if !counted {
 		fx.t.Fatalf("the badge of %s is not known", user)
 	}

@@ -17,6 +17,7 @@ const attemptTimeout = 10 * time.Second
 type deviceKey struct {
 	tenant       entity.Tenant
 	user, device string
+	mailbox      bool // selects the notification for secret chats, which is sent once and not recorded
 }
 
 // sender delivers one device's notifications in order, so a retraction never arrives before its
@@ -35,8 +36,24 @@ func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, target := range due {
-		w.startSender(deviceKey{t, user, target.DeviceId}, target)
+		w.startSender(deviceKey{tenant: t, user: user, device: target.DeviceId}, target)
 	}
+}
+
+// NotifyMailbox tells a device that a secret chat has a new message. It does not block or store anything, so a
+// failure or a restart loses the notification.
+func (w *Worker) NotifyMailbox(t entity.Tenant, user, device string) {
+	call, refused := w.deps.Registry.NewInternalCall(entity.UserCaller(t, user, ""), &pb.ComposePushRequest{DeviceId: device, Mailbox: true})
+	if refused != nil {
+		return
+	}
+	w.node.Submit(call, func(r entity.Result) {
+		if composed, _ := r.Reply.(*pb.ComposePushResponse); composed.GetTarget() != nil {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.startSender(deviceKey{tenant: t, user: user, device: device, mailbox: true}, composed.Target)
+		}
+	})
 }
 
 // startSender starts a sender for a device. If one is already running, it is restarted when it exits. w.mu
@@ -71,7 +88,7 @@ func (w *Worker) run(s *sender) {
 			w.metrics.unread.Inc()
 		}
 		release()
-		if report == nil {
+		if report == nil || s.mailbox {
 			return
 		}
 		if settled, err := await[*pb.RecordPushResultResponse](w, w.start(s.deviceKey.tenant, s.user, report)); err != nil || !settled.More {
@@ -94,7 +111,7 @@ func (w *Worker) removeSender(s *sender) {
 // attempt composes and sends the device's next notification. It returns the result to record on the user's
 // entity, or nil if there is none.
 func (w *Worker) attempt(s *sender) *pb.RecordPushResultRequest {
-	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device}))
+	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device, Mailbox: s.mailbox}))
 	if err != nil {
 		w.metrics.unread.Inc()
 	}

@@ -200,7 +200,7 @@ func TestPool_DeviceMovesWithItsService(t *testing.T) {
 	other.next().want(t, show, "second")
 	fx.worker.mu.Lock()
 	defer fx.worker.mu.Unlock()
-	if got := fx.worker.senders[deviceKey{fx.tenant, "bob", "phone"}].pool.key.service; "http://"+got != other.URL {
+	if got := fx.worker.senders[deviceKey{tenant: fx.tenant, user: "bob", device: "phone"}].pool.key.service; "http://"+got != other.URL {
 		t.Errorf("the attempt is in the pool of %s, want %s", got, other.URL)
 	}
 }

@@ -1,0 +1,128 @@
+package encryption
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+var deliveries = entity.TableBy[pb.DeliveryStateKey]()
+
+// rosterNumbers yields the user numbers of a group's current members, or of both users of a direct
+// conversation. A closed side must look like a user who is offline.
+func rosterNumbers(v entity.Viewer) iter.Seq[uint64] {
+	if conversation.Of(v).Type != pb.Conversation_DIRECT {
+		return currentNumbers(v)
+	}
+	return func(yield func(uint64) bool) {
+		for key := range conversation.Members.Scan(v, nil) {
+			if !yield(key.User) {
+				return
+			}
+		}
+	}
+}
+
+func currentNumbers(v entity.Viewer) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		for key := range conversation.CurrentMembers.Scan(v, nil) {
+			if !yield(key.User) {
+				return
+			}
+		}
+	}
+}
+
+// setAddresses starts a new address at its member's position. The address is therefore entitled to the
+// messages that none of the member's devices has stored yet.
+func setAddresses(tx *entity.Tx, req *pb.SetAddressesRequest) (*pb.SetAddressesResponse, error) {
+	m, current := conversation.Member(tx, req.UserId)
+	direct := conversation.Of(tx).GetType() == pb.Conversation_DIRECT
+	if m == nil || !current && !direct {
+		return &pb.SetAddressesResponse{}, nil
+	}
+	joined := m.Since
+	if direct { // Reopening a side changes Since, but earlier messages stay readable.
+		joined = 0
+	}
+	key := pb.DeliveryStateKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)}
+	old, _ := deliveries.Get(tx, key)
+	row := &pb.DeliveryState{Acked: max(old.GetAcked(), joined)}
+	for _, address := range req.Addresses {
+		device := deviceOf(old, address)
+		if device == nil || device.Acked < joined {
+			device = &pb.DeliveryState_Device{Address: address, Since: row.Acked, Acked: row.Acked}
+		}
+		row.Devices = append(row.Devices, device)
+	}
+	if proto.Equal(row, old) {
+		return &pb.SetAddressesResponse{}, nil
+	}
+	deliveries.Put(tx, key, row)
+	info := conversation.Info.Edit(tx)
+	info.Roster++
+	conversation.Info.Put(tx, info)
+	tx.SignalAnonymous(slices.Collect(currentNumbers(tx)), &pb.RosterChanged{})
+	eraseCiphertext(tx)
+	return &pb.SetAddressesResponse{}, nil
+}
+
+// deviceOf returns the entry for an address, or nil. row may be nil.
+func deviceOf(row *pb.DeliveryState, address string) *pb.DeliveryState_Device {
+	i := slices.IndexFunc(row.GetDevices(), func(d *pb.DeliveryState_Device) bool { return d.Address == address })
+	if i < 0 {
+		return nil
+	}
+	return row.Devices[i]
+}
+
+func ack(tx *entity.Tx, req *pb.AckEncryptedRequest) (*pb.AckEncryptedResponse, error) {
+	if _, err := require(tx); err != nil {
+		return nil, err
+	}
+	key := pb.DeliveryStateKey{User: tx.Caller().Number}
+	row := deliveries.Edit(tx, key)
+	switch device := deviceOf(row, req.Address); {
+	case device == nil:
+		return nil, user.ErrAddressNotFound
+	case req.Seq > tx.Head().Seq:
+		return nil, entity.ErrFieldInvalid.With("seq", "must not be beyond the end of the log")
+	case req.Seq > device.Acked:
+		device.Acked, row.Acked = req.Seq, max(row.Acked, req.Seq)
+		deliveries.Put(tx, key, row)
+		eraseCiphertext(tx)
+	}
+	return &pb.AckEncryptedResponse{}, nil
+}
+
+// deliveredThrough returns the seq up to which every device has stored the messages. It stops early once that
+// is at most floor. A member without devices counts as one device, so messages wait for their next one.
+func deliveredThrough(v entity.Viewer, floor uint64) uint64 {
+	through := uint64(math.MaxUint64)
+	for number := range rosterNumbers(v) {
+		row, _ := deliveries.Get(v, pb.DeliveryStateKey{User: number})
+		through = min(through, row.GetAcked())
+		for _, device := range row.GetDevices() {
+			through = min(through, device.Acked)
+		}
+		if through <= floor {
+			break
+		}
+	}
+	return through
+}
+
+// onMemberExit erases the messages that waited only for that member. It runs before the member is removed.
+func onMemberExit[E entity.Message](tx *entity.Tx, _ E) error {
+	if states.Has(tx) {
+		continueSoon(tx)
+	}
+	return nil
+}

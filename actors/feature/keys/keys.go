@@ -1,0 +1,162 @@
+// Package keys implements the key directory and the device mailboxes of end-to-end encryption. The server
+// treats keys and envelopes as opaque. internal/service/mailbox splits the batch methods by recipient.
+//
+// keys.go stores identities, addresses.go registers and expires addresses, prekeys.go hands out one-time
+// keys, and mailbox.go stores envelopes. conversations.go reports a user's addresses to their encrypted
+// conversations.
+package keys
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Feature implements the Keys and Mailbox services.
+var Feature = entity.Feature{Name: "keys", Parts: []entity.Part{
+	entity.Query(status),
+	entity.Command(setIdentity),
+	entity.Query(get),
+	entity.Query(lookup),
+
+	entity.Command(publish),
+	entity.Command(take),
+	entity.Command(expire),
+	entity.After(removeUnlisted[*pb.DeviceSignedOut]),
+	entity.After(removeUnlisted[*pb.DeviceForgotten]),
+
+	entity.Command(deliver),
+	entity.Query(read),
+	entity.Command(ack),
+	entity.Query(pass),
+	entity.Verify(pb.Kind_USER, checkMailboxes),
+
+	entity.Before(beforeDialogJoined),
+	entity.Before(beforeDialogSideChanged),
+	entity.After(onDialogLeft),
+	entity.Before(beforeSetDraft),
+	entity.Command(announcePage),
+}, SimHints: entity.SimHints{
+	Values: map[string][]string{
+		"master_key": {"m1", "m1", "m1", "m2"}, "self_signing_key": {"s"}, "user_signing_key": {"u"}, "device_keys": {"d"},
+		"address": {"a1", "a2", "a3"},
+	},
+	Sequence: []string{"Keys.SetIdentity", "Keys.Publish"},
+}}
+
+const (
+	day = 24 * time.Hour
+
+	// maxKeyBytes limits a key object. Signed device keys, the largest, are about 900 bytes.
+	maxKeyBytes = 2 << 10
+	// maxUsers limits the users in one Get. It is the size of the largest encrypted group.
+	maxUsers = 100
+)
+
+func status(v *entity.View, _ *pb.KeyStatusRequest) (*pb.KeyStatusResponse, error) {
+	if err := user.RequireSelf(v); err != nil {
+		return nil, err
+	}
+	identity, _ := user.Identities.Get(v)
+	resp := &pb.KeyStatusResponse{
+		Available: user.Encryption.Of(v), EncryptDirects: user.EncryptsDirects(v), Keys: keysOf(v, v.Caller().User), Secrets: identity.GetSecrets(),
+	}
+	for key, row := range addresses.Scan(v, nil) {
+		if row.DeviceId == v.Caller().Device {
+			resp.Address = key.Address
+		}
+	}
+	return resp, nil
+}
+
+func setIdentity(tx *entity.Tx, req *pb.SetIdentityRequest) (*pb.SetIdentityResponse, error) {
+	if err := requireEnabled(tx); err != nil {
+		return nil, err
+	}
+	for _, err := range []error{
+		validateKey("master_key", req.MasterKey, maxKeyBytes), validateKey("self_signing_key", req.SelfSigningKey, maxKeyBytes),
+		validateKey("user_signing_key", req.UserSigningKey, maxKeyBytes), validateKey("secrets", string(req.Secrets), maxKeyBytes),
+	} {
+		if err != nil {
+			return nil, err
+		}
+	}
+	switch old, exists := user.Identities.Get(tx); {
+	case old.GetMasterKey() == req.MasterKey:
+		return &pb.SetIdentityResponse{}, nil
+	case exists && !req.Replace:
+		return nil, errIdentityExists
+	case exists:
+		removeAddresses(tx, func(*pb.DeviceKeys) bool { return true })
+		user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_IDENTITY_REPLACED})
+	}
+	user.Identities.Put(tx, &pb.Identity{
+		MasterKey: req.MasterKey, SelfSigningKey: req.SelfSigningKey, UserSigningKey: req.UserSigningKey, Secrets: req.Secrets,
+	})
+	announce(tx)
+	return &pb.SetIdentityResponse{}, nil
+}
+
+func requireEnabled(tx *entity.Tx) error {
+	if !user.Encryption.Of(tx) {
+		return user.ErrEncryptionDisabled
+	}
+	return user.Claim(tx, tx.Caller().User)
+}
+
+func validateKey(field, value string, mostBytes int) error {
+	switch {
+	case value == "":
+		return entity.ErrFieldRequired.With(field)
+	case len(value) > mostBytes:
+		return entity.ErrFieldTooLarge.With(field, mostBytes)
+	}
+	return nil
+}
+
+func get(v *entity.View, req *pb.GetKeysRequest) (*pb.GetKeysResponse, error) {
+	if len(req.UserIds) > maxUsers {
+		return nil, errTooManyKeyOwners.With(maxUsers)
+	}
+	asks := make([]*pb.LookupKeysRequest, len(req.UserIds))
+	for i, id := range req.UserIds {
+		if !entity.ValidUserID(id) {
+			return nil, entity.ErrInvalidUserID.With("user_ids")
+		}
+		asks[i] = &pb.LookupKeysRequest{UserId: id}
+	}
+	resp, size := &pb.GetKeysResponse{}, 0
+	for _, a := range entity.AskAll[*pb.UserKeys](v, asks) {
+		if a.Err != nil {
+			return nil, a.Err
+		}
+		if size += entity.EncodedSize(a.Reply); size > entity.MaxPageBytes && len(resp.Users) > 0 {
+			break
+		}
+		resp.Users = append(resp.Users, a.Reply)
+	}
+	return resp, nil
+}
+
+// lookup ignores privacy rules and blocks. Keys are public, and a different answer would reveal a block.
+func lookup(v *entity.View, req *pb.LookupKeysRequest) (*pb.UserKeys, error) {
+	return keysOf(v, req.UserId), nil
+}
+
+func keysOf(v entity.Viewer, id string) *pb.UserKeys {
+	keys := &pb.UserKeys{UserId: id}
+	identity, ok := user.Identities.Get(v)
+	if !ok || user.IsErased(v) || user.RequireKnown(v, id) != nil {
+		return keys
+	}
+	keys.MasterKey, keys.SelfSigningKey = identity.MasterKey, identity.SelfSigningKey
+	if v.Caller().User == id {
+		keys.UserSigningKey = identity.UserSigningKey
+	}
+	for key, row := range addresses.Scan(v, nil) {
+		keys.Devices = append(keys.Devices, &pb.UserKeys_Device{Address: key.Address, DeviceKeys: row.DeviceKeys})
+	}
+	return keys
+}

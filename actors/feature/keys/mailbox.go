@@ -1,0 +1,146 @@
+package keys
+
+import (
+	"crypto/hmac"
+	"fmt"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/user"
+)
+
+// Delivering an envelope must write nothing about its sender. It therefore uses no request ID, event, tell or
+// timer, each of which would store the caller or an exact time.
+
+var (
+	mailboxes = entity.TableBy[pb.MailboxStateKey]()
+	envelopes = entity.TableBy[pb.EnvelopeKey]()
+)
+
+const (
+	// envelopeTTL is how long an unacknowledged envelope is kept, counted from the start of its day.
+	envelopeTTL = 30 * day
+	// maxEnvelopes and maxMailboxBytes limit one mailbox.
+	maxEnvelopes, maxMailboxBytes = 10_000, 32 << 20
+	// envelopePage limits the envelopes that one call returns or deletes.
+	envelopePage = 100
+)
+
+func deliver(tx *entity.Tx, req *pb.DeliverEnvelopesRequest) (*pb.DeliverEnvelopesResponse, error) {
+	resp := &pb.DeliverEnvelopesResponse{}
+	for _, e := range req.Envelopes {
+		switch row := addressOf(tx, e.Address); {
+		case row == nil || user.RequireKnown(tx, req.UserId) != nil:
+			resp.Missing = append(resp.Missing, e.Address)
+		case !admits(tx, req, e):
+		case !appendEnvelope(tx, e.Address, &pb.Envelope{Body: e.Body, Day: today(tx), KeysOnly: req.KeysOnly}):
+			resp.Full = append(resp.Full, e.Address)
+		case e.Notify && !req.KeysOnly:
+			resp.NotifyDeviceIds = append(resp.NotifyDeviceIds, row.DeviceId)
+		}
+	}
+	return resp, nil
+}
+
+// admits reports whether the user accepts an envelope from the caller. A member of a shared conversation may
+// send keys even if blocked, because their group messages stay visible.
+func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelope) bool {
+	if req.KeysOnly {
+		return req.Member
+	}
+	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasDirect(&tx.View, tx.Caller())}
+	decision := user.May(tx, sender, pb.PrivacyAction_SEND_MESSAGE)
+	overridable := decision.Reason != pb.Reason_BLOCKED && decision.Reason != pb.Reason_MINOR
+	return decision.Allowed || overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User))
+}
+
+// appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox is full.
+func appendEnvelope(tx *entity.Tx, address string, e *pb.Envelope) bool {
+	key := pb.MailboxStateKey{Address: address}
+	box := mailboxes.Edit(tx, key)
+	box.Last++
+	box.Bytes += uint64(len(e.Body))
+	if box.Last-box.Acked > maxEnvelopes || box.Bytes > maxMailboxBytes {
+		return false
+	}
+	mailboxes.Put(tx, key, box)
+	envelopes.Put(tx, pb.EnvelopeKey{Address: address, Number: box.Last}, e)
+	wake(tx, address)
+	return true
+}
+
+func wake(tx *entity.Tx, address string) {
+	tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.MailboxChanged{Address: address})
+}
+
+func read(v *entity.View, req *pb.ReadMailboxRequest) (*pb.ReadMailboxResponse, error) {
+	row, err := requireOwnAddress(v, req.Address)
+	if err != nil {
+		return nil, err
+	}
+	resp, size := &pb.ReadMailboxResponse{OneTimeKeys: countOneTimeKeys(v, req.Address), HasFallbackKey: hasFallbackKey(row)}, 0
+	box, _ := mailboxes.Get(v, pb.MailboxStateKey{Address: req.Address})
+	for key, e := range envelopes.ScanAfter(v, pb.EnvelopeByAddress(req.Address), pb.EnvelopeKey{Address: req.Address, Number: box.GetAcked()}) {
+		item := &pb.ReadMailboxResponse_Item{Number: key.Number, Body: e.Body, KeysOnly: e.KeysOnly}
+		size += entity.EncodedSize(item)
+		if resp.More = len(resp.Envelopes) == envelopePage || size > entity.MaxPageBytes && len(resp.Envelopes) > 0; resp.More {
+			break
+		}
+		resp.Envelopes = append(resp.Envelopes, item)
+	}
+	return resp, nil
+}
+
+func ack(tx *entity.Tx, req *pb.AckMailboxRequest) (*pb.AckMailboxResponse, error) {
+	if _, err := requireOwnAddress(tx, req.Address); err != nil {
+		return nil, err
+	}
+	deleteOldest(tx, req.Address, func(number uint64, _ *pb.Envelope) bool { return number <= req.Through })
+	return &pb.AckMailboxResponse{}, nil
+}
+
+// deleteOldest deletes up to a page of envelopes from the start of a mailbox, for as long as they match.
+func deleteOldest(tx *entity.Tx, address string, match func(number uint64, e *pb.Envelope) bool) {
+	key := pb.MailboxStateKey{Address: address}
+	box := mailboxes.Edit(tx, key)
+	start := box.Acked
+	for box.Acked < min(box.Last, start+envelopePage) {
+		next := pb.EnvelopeKey{Address: address, Number: box.Acked + 1}
+		e, _ := envelopes.Get(tx, next)
+		if !match(next.Number, e) {
+			break
+		}
+		envelopes.Delete(tx, next)
+		box.Acked, box.Bytes = next.Number, box.Bytes-uint64(len(e.Body))
+	}
+	if box.Acked > start {
+		mailboxes.Put(tx, key, box)
+	}
+}
+
+func pass(v *entity.View, req *pb.MailboxPassRequest) (*pb.MailboxPassResponse, error) {
+	if _, err := requireOwnAddress(v, req.Address); err != nil {
+		return nil, err
+	}
+	if _, err := user.RequireOther(v, req.UserId); err != nil {
+		return nil, err
+	}
+	return &pb.MailboxPassResponse{Pass: passFor(v, req.Address, req.UserId)}, nil
+}
+
+func passFor(v entity.Viewer, address, sender string) []byte {
+	return v.KeyedHash("mailbox pass", v.Self().String(), address, sender)
+}
+
+// checkMailboxes verifies that each mailbox's counters match its envelopes.
+func checkMailboxes(v *entity.View, report func(sentence string)) {
+	for key, box := range mailboxes.Scan(v, nil) {
+		var count, size uint64
+		for _, e := range envelopes.Scan(v, pb.EnvelopeByAddress(key.Address)) {
+			count, size = count+1, size+uint64(len(e.Body))
+		}
+		if count != box.Last-box.Acked || size != box.Bytes || addressOf(v, key.Address) == nil {
+			report(fmt.Sprintf("a mailbox has %d envelopes of %d bytes, which does not match its state or has no address", count, size))
+		}
+	}
+}
