@@ -27,7 +27,7 @@ type Feature struct {
 
 // SimHints tells the simulation how to generate requests that succeed. Servers ignore it.
 type SimHints struct {
-	// Values maps request field names to typical values: strings, numbers or enum value names.
+	// Values maps request field names to typical values: strings, numbers, booleans or enum value names.
 	Values map[string][]string
 	// TextEntity is the type of text entity that marks the feature's messages. If set, generated requests
 	// refer only to such messages.

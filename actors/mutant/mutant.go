@@ -51,6 +51,7 @@ const (
 	BanStopsAtThread  ID = "ban-stops-at-thread"  // a user who was banned from a tribe still reads its comments
 	PostForMore       ID = "post-for-more"        // a post for selected users is shown to all members
 	PostForFewer      ID = "post-for-fewer"       // a post for followers is not shown to them
+	CiphertextLost    ID = "ciphertext-lost"      // ciphertext is erased as soon as one member has stored it
 	PrivatePastShown  ID = "private-past-shown"   // visitors of a public chat read messages from before it became public
 	SeatTwice         ID = "seat-twice"           // the last seat of a meetup is given twice
 	AddressForAll     ID = "address-for-all"      // a user without a seat sees a meetup's address
@@ -77,7 +78,7 @@ func Server() []ID {
 		MemberDropped, RevisionLost, DriftingUnread, ClockTrusted, StaleHead, UndurableAnswer,
 		DraftKept, CallOvertakes, EventToClosedSide, ConsumerAhead, TableForgotten, ErasedReturns,
 		FileKept, CellShown, MoveShownAtOnce, RestrictionLost, BanStopsAtThread, PostForMore,
-		PostForFewer, PrivatePastShown, SeatTwice, AddressForAll, AnswerEndsTwice,
+		PostForFewer, PrivatePastShown, CiphertextLost, SeatTwice, AddressForAll, AnswerEndsTwice,
 	}
 }
 

@@ -127,6 +127,7 @@ func (c *checker) observe(b *host.Activation, j *host.Job, env entity.Env, out *
 		}
 		return
 	}
+	c.oracle.recordTime(env.Now)
 	c.queued.effects = append(c.queued.effects, c.oracle.observePosts(ref, j, out), c.oracle.observeNameConflict(ref, j, out))
 	c.queued.effects = append(c.queued.effects, c.oracle.observeTimers(b, j, env, out), c.oracle.observeForwards(j, out), c.oracle.observeSides(ref, j, env, out), c.oracle.observeViews(ref, j, env, out))
 	for _, e := range out.Events {

@@ -70,6 +70,7 @@ func (d *driver) next() *entity.Call {
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
+		{150, d.planEncryptedGroup}, {40, d.planEncryptedMessages}, {150, d.planMailbox},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()
@@ -343,6 +344,8 @@ func valueOf(fd protoreflect.FieldDescriptor, words string) (v protoreflect.Valu
 	switch fd.Kind() {
 	case protoreflect.StringKind:
 		return protoreflect.ValueOfString(words), true
+	case protoreflect.BoolKind:
+		return protoreflect.ValueOfBool(words == "true"), true
 	case protoreflect.EnumKind:
 		value := fd.Enum().Values().ByName(protoreflect.Name(words))
 		if value == nil {

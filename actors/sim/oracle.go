@@ -39,6 +39,9 @@ type oracle struct {
 	unmatched        map[entity.Ref]bool // users who have paused interest matching
 
 	openUsage []usageRecord // assistant questions with no recorded outcome yet
+
+	keys                     map[entity.Ref]*keysModel
+	earliestTime, latestTime int64 // the range of all Steps' times, in Unix milliseconds
 }
 
 // A conversationModel is the oracle's state of one conversation.
@@ -84,7 +87,8 @@ type conversationModel struct {
 	posts  postsModel
 	public publicModel
 
-	privacy privacyModel
+	privacy    privacyModel
+	encryption encryptionModel
 }
 
 type interval struct{ from, through uint64 } // through is 0 for current members
@@ -108,7 +112,7 @@ func newOracle(w *world) *oracle {
 		w: w, conversations: map[entity.Ref]*conversationModel{}, logs: map[entity.Ref]uint64{},
 		devices: map[entity.Caller]*device{}, dialogs: map[entity.Ref]map[uint64]int{}, resharing: map[tenantUser]bool{},
 		blocked: map[entity.Ref]map[string]bool{}, friends: map[entity.Ref]map[string]bool{}, minors: map[entity.Ref]bool{},
-		adultSince: map[entity.Ref]int64{},
+		adultSince: map[entity.Ref]int64{}, keys: map[entity.Ref]*keysModel{},
 	}
 }
 
@@ -124,8 +128,8 @@ func (o *oracle) conversation(ref entity.Ref) *conversationModel {
 			read: map[string]uint64{}, joinedAt: map[string]uint64{}, numbers: map[string]uint32{}, deleteCounts: map[string]int{},
 			clears:    map[string]clearModel{},
 			reactions: map[uint64]map[string]reaction{}, pins: map[uint64]uint64{}, copies: map[uint64]forwardSource{},
-			questions: map[uint64]*question{},
-			rights:    newRightsModel(), timers: newTimersModel(), direct: newDirectModel(), page: newPageModel(), privacy: newPrivacyModel(), liveLocations: map[uint64]*liveLocation{},
+			questions: map[uint64]*question{}, encryption: encryptionModel{acked: map[string]uint64{}},
+			rights: newRightsModel(), timers: newTimersModel(), direct: newDirectModel(), page: newPageModel(), privacy: newPrivacyModel(), liveLocations: map[uint64]*liveLocation{},
 		}
 		o.conversations[ref] = t
 	}
@@ -357,7 +361,12 @@ func (o *oracle) observeCall(c *entity.Call, reply proto.Message) func() {
 			t.roles[c.Caller.User] = pb.Role_OWNER
 		}
 	case *pb.CreateGroupRequest:
-		return func() { o.conversation(c.To).historyHidden = req.HistoryHidden }
+		return func() {
+			t := o.conversation(c.To)
+			t.historyHidden, t.encryption.on = req.HistoryHidden || req.Encrypted, req.Encrypted
+		}
+	case *pb.AckEncryptedRequest, *pb.DeliverEnvelopesRequest, *pb.TakeKeysRequest:
+		return func() { o.recordEncryptionCall(c, reply) }
 	default:
 		return func() {}
 	}
@@ -413,6 +422,10 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 		problem = o.checkDialogList(c, reply)
 	case *pb.SyncResponse:
 		problem = o.checkSyncPage(c, reply)
+	case *pb.RosterResponse:
+		o.conversation(c.To).encryption.roster = reply.Version
+	case *pb.ReadMailboxResponse:
+		problem = o.checkMailbox(c, reply)
 	case *pb.ReadersResponse:
 		problem = o.checkReaders(c, reply)
 	case *pb.ListReactionsResponse:
@@ -450,10 +463,12 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 	if problem != "" {
 		o.w.fail("%s of %v returned a wrong reply to %s: %s: %v", c.Method.Name, c.Req, c.Caller.User, problem, res.Reply)
 	}
-	reply, ok := res.Reply.(*pb.HistoryResponse)
-	if !ok {
-		return
+	if reply, ok := res.Reply.(*pb.HistoryResponse); ok {
+		o.checkHistory(c, reply)
 	}
+}
+
+func (o *oracle) checkHistory(c *entity.Call, reply *pb.HistoryResponse) {
 	t := o.conversation(c.To)
 	for _, e := range reply.Events {
 		if problem := o.checkReturnedEvent(t, c.Caller.User, e); problem != "" {
@@ -495,7 +510,7 @@ func (o *oracle) checkMessage(t *conversationModel, user string, seq uint64, bod
 		return fmt.Sprintf("it contains message %d, which they may not read", seq)
 	case body.Revoked != (said.content == nil):
 		return fmt.Sprintf("message %d is marked as revoked: %v, which is wrong", seq, body.Revoked)
-	case !proto.Equal(body.Content, t.visibleContent(user, seq)):
+	case !proto.Equal(body.Content, t.expectedCiphertext(seq, body.Content, t.visibleContent(user, seq))):
 		return fmt.Sprintf("message %d has the content %v, want %v", seq, body.Content, t.visibleContent(user, seq))
 	}
 	return ""

@@ -103,7 +103,7 @@ func (o *oracle) resize(t *conversationModel) {
 	}
 	policy := o.w.core.Policy(t.ref.Tenant)
 	switch {
-	case members > policyCount(policy, "large_above"):
+	case members > policyCount(policy, "large_above") && !t.encryption.on:
 		t.large = true
 	case members < policyCount(policy, "small_below"):
 		t.large = false

@@ -305,7 +305,7 @@ func (o *oracle) recordRetention(t *conversationModel, e *entity.Event, body pro
 	case *pb.MessageSent:
 		t.timers.expiries[e.Seq] = expiry{e.At, e.At, int64(t.timers.ttl) * 1000, e.At}
 	case *pb.MessagesExpired:
-		if t.direct.clearing != nil || t.dissolved != 0 && (t.posts.tribe || t.posts.post != 0) {
+		if t.direct.clearing != nil || b.MetadataOnly && o.ciphertextMayExpire() || t.dissolved != 0 && (t.posts.tribe || t.posts.post != 0) {
 			return
 		}
 		life := entity.MessageTTL.Of(o.w.core.Policy(t.ref.Tenant)).Milliseconds() // The tenant-wide TTL, which is enforced within an hour.

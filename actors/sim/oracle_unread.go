@@ -17,7 +17,7 @@ import (
 // unread counts the unread messages of a current member, and those that mention them.
 func (t *conversationModel) unread(user string) (unread, mentions uint32) {
 	for seq, s := range t.messages {
-		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
+		if seq <= max(t.read[user], t.clears[user].through) || s.content == nil || s.content.GetEncrypted().GetQuiet() || !t.inReadableRange(user, seq) || t.deleted[user][seq] || t.audienceKind(seq) > pb.Readers_MEMBERS {
 			continue
 		}
 		unread++

@@ -154,6 +154,9 @@ var trials = []accessCase{
 	{"Reactions.React", about("edit", object{"emoji": []string{"👍"}}), "ok ok ok not_found not_found"},
 	{"Reactions.List", of(object{"seqs": []uint64{3}}), "ok ok ok ok not_found"},
 	{"Reactions.Actors", about("edit", nil), "ok ok ok ok not_found"},
+	{"Encryption.Roster", of(nil), "invalid invalid invalid not_found not_found"}, // The group is not encrypted.
+	{"Encryption.Ack", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Encryption.Verify", of(nil), "invalid invalid invalid invalid not_found"},
 	{"Files.Shared", of(nil), "ok ok ok ok not_found"},
 	{"Files.Openable", about("edit", nil), "invalid invalid invalid invalid not_found"}, // It is a text.
 	{"Files.Open", about("edit", nil), "invalid invalid invalid invalid not_found"},

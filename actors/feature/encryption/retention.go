@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/policy"
 )
@@ -88,6 +89,9 @@ func eraseCiphertext(tx *entity.Tx) (more bool) {
 	old, _ := states.Get(tx)
 	from := old.GetErasedThrough()
 	delivered := deliveredThrough(tx, from)
+	if tx.Mutant(mutant.CiphertextLost) {
+		delivered = tx.Head().Seq
+	}
 	batch := messagesAfter(tx, from, func(e *entity.Event) bool { return e.Seq <= delivered || isOlder(tx, e, ciphertextTTL) })
 	if len(batch) == 0 {
 		return false

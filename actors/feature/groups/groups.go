@@ -106,6 +106,7 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 		"join_rule": {"OPEN", "OPEN", "OPEN", "INVITED", "BY_REQUEST"}, // Mostly open, so that simulated users can join.
 		"link":      {""}, "role_id": {"1", "2"}, "give": {"1", "2"}, "take": {"1", "2"}, "link_id": {"1", "2"}, "key": {"a", "b"},
 		"max_uses": {"0", "1"}, "slow_mode_seconds": {"0", "0", "1"}, "withheld": {"SEND_IMAGES", "REACT"}, "photo": {""},
+		"encrypted": {"false"},
 	},
 }}
 

@@ -38,12 +38,6 @@ var Feature = entity.Feature{Name: "keys", Parts: []entity.Part{
 	entity.After(onDialogLeft),
 	entity.Before(beforeSetDraft),
 	entity.Command(announcePage),
-}, SimHints: entity.SimHints{
-	Values: map[string][]string{
-		"master_key": {"m1", "m1", "m1", "m2"}, "self_signing_key": {"s"}, "user_signing_key": {"u"}, "device_keys": {"d"},
-		"address": {"a1", "a2", "a3"},
-	},
-	Sequence: []string{"Keys.SetIdentity", "Keys.Publish"},
 }}
 
 const (
