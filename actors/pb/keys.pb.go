@@ -2404,13 +2404,13 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x04pass\x18\x01 \x01(\fR\x04pass\"\x1a\n" +
 	"\vKeysChanged:\v\x92\xb5\x18\a\b\xb0\a\x10\x02\x18\x01\"7\n" +
 	"\x0eMailboxChanged\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress:\v\x92\xb5\x18\a\b\xb1\a\x10\x03\x18\x01\"\xf7\x01\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress:\v\x92\xb5\x18\a\b\xb1\a\x10\x03\x18\x01\"\xf3\x01\n" +
 	"\bIdentity\x12\x1d\n" +
 	"\n" +
 	"master_key\x18\x01 \x01(\tR\tmasterKey\x12(\n" +
 	"\x10self_signing_key\x18\x02 \x01(\tR\x0eselfSigningKey\x12(\n" +
 	"\x10user_signing_key\x18\x03 \x01(\tR\x0euserSigningKey\x12\x1e\n" +
-	"\asecrets\x18\x04 \x01(\fB\x04\xb0\xb5\x18\x01R\asecrets:X\x9a\xb5\x18T\b\xc0\x06\x1a4to let others verify your devices in encrypted chats*\x13encryption/identity0\x01@\x01X\x01\"\x86\x03\n" +
+	"\asecrets\x18\x04 \x01(\fB\x04\xb0\xb5\x18\x01R\asecrets:T\x9a\xb5\x18P\b\xc0\x06\x1a4to let others verify your devices in encrypted chats*\x0fencryption_keys0\x01@\x01X\x01\"\x83\x03\n" +
 	"\n" +
 	"DeviceKeys\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x1f\n" +
@@ -2422,7 +2422,7 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\vlast_upload\x18\x06 \x03(\tB\x04\xb0\xb5\x18\x01R\n" +
 	"lastUpload\x12%\n" +
 	"\vrestored_at\x18\a \x01(\x03B\x04\xb0\xb5\x18\x01R\n" +
-	"restoredAt:^\x9a\xb5\x18Z\b\xc1\x06\x1a/to let others encrypt messages for your devices*\x12encryption/devices0\x01@\x01J\x01\bR\aaddressX\x01\"\x84\x01\n" +
+	"restoredAt:[\x9a\xb5\x18W\b\xc1\x06\x1a/to let others encrypt messages for your devices*\x0fencryption_keys0\x01@\x01J\x01\bR\aaddressX\x01\"\x84\x01\n" +
 	"\n" +
 	"OneTimeKey\x12!\n" +
 	"\x03key\x18\x01 \x01(\v2\x0f.kith.v1.PrekeyR\x03key:S\x9a\xb5\x18O\b\xc2\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"\x98\x01\n" +
@@ -2450,7 +2450,19 @@ const file_actors_feature_keys_keys_proto_rawDesc = "" +
 	"\x04Read\x12\x1b.kith.v1.ReadMailboxRequest\x1a\x1c.kith.v1.ReadMailboxResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01\x80\x01\x80\x02\x90\x02\x01\x12M\n" +
 	"\x03Ack\x12\x1a.kith.v1.AckMailboxRequest\x1a\x1b.kith.v1.AckMailboxResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12N\n" +
 	"\x04Pass\x12\x1b.kith.v1.MailboxPassRequest\x1a\x1c.kith.v1.MailboxPassResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
-	"\aDeliver\x12 .kith.v1.DeliverEnvelopesRequest\x1a!.kith.v1.DeliverEnvelopesResponse\"\x16\x8a\xb5\x18\x12\b\x01\x12\auser_id(\x01@\x01\x88\x01\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aDeliver\x12 .kith.v1.DeliverEnvelopesRequest\x1a!.kith.v1.DeliverEnvelopesResponse\"\x16\x8a\xb5\x18\x12\b\x01\x12\auser_id(\x01@\x01\x88\x01\x01B\xa8\n" +
+	"\xaa\xb6\x18\xee\x01\n" +
+	"4to let others verify your devices in encrypted chats\x1a\x86\x01чтобы собеседники могли проверять ваши устройства в зашифрованных чатах\"-让他人在加密聊天中验证你的设备\xaa\xb6\x18\xd0\x01\n" +
+	"/to let others encrypt messages for your devices\x1awчтобы собеседники могли шифровать сообщения для ваших устройств\"$让他人为你的设备加密消息\xaa\xb6\x18\xc4\x01\n" +
+	"-to deliver encrypted messages to your devices\x1apчтобы доставлять зашифрованные сообщения на ваши устройства\"!将加密消息送达你的设备\xaa\xb6\x18@\n" +
+	"\x0fencryption keys\x1a\x1fключи шифрования\"\f加密密钥\xaa\xb6\x18A\n" +
+	"\n" +
+	"master key\x1a(главный открытый ключ\"\t主公钥\xaa\xb6\x18j\n" +
+	"\x10self signing key\x1aBоткрытый ключ для подписи устройств\"\x12设备签名公钥\xaa\xb6\x18r\n" +
+	"\x10user signing key\x1aJоткрытый ключ для подписи пользователей\"\x12用户签名公钥\xaa\xb6\x18M\n" +
+	"\vdevice keys\x1a0открытые ключи устройства\"\f设备公钥\xaa\xb6\x18N\n" +
+	"\fpublished at\x1a*дата публикации ключей\"\x12密钥发布日期\xaa\xb6\x18s\n" +
+	"\x11identity replaced\x12\x15encryption keys reset\x1a0ключи шифрования сброшены\"\x15加密密钥已重置Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_keys_keys_proto_rawDescOnce sync.Once
