@@ -90,6 +90,8 @@ func (s *site) chapters() []chapter {
 			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
 			guide("accounts", "Sign users up and in, and recover stolen accounts."),
 			guide("people", "Manage devices, ages, consents and contacts, and export or delete user data."),
+			guide("encryption", "Use secret chats and end-to-end encrypted groups, and understand what they protect."),
+			guide("encryption-protocol", "Implement end-to-end encryption in your own client."),
 			guide("previews", "Send link previews and contact cards."),
 			guide("files", "Upload, send and download photos, videos, voice messages and documents."),
 			guide("tribes", "Run communities with roles, posts, events, albums and moderation."),

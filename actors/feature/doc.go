@@ -265,6 +265,8 @@
 //
 // Content:
 //
+//   - The server cannot read an end-to-end encrypted conversation. Call
+//     conversation.RequireUnencrypted before you read its content or store text about it.
 //   - Declare a content type with conversation.Content, whose rules validate what clients send (see
 //     docs/example). To send it from your feature, call RequireSender, ValidateContent and Send.
 //     Prefer text content that every client can display (see polls).

@@ -248,6 +248,8 @@ func (w *writer) plainText(sent *pb.MessageSent) string {
 		return named("Live location")
 	case *pb.Content_Contact:
 		return named("Contact", t.Contact.GetName(), t.Contact.GetPhone())
+	case *pb.Content_Encrypted:
+		return w.say("This message is end-to-end encrypted, so only your devices have its text.")
 	case *pb.Content_Custom:
 		return named(t.Custom.GetType(), t.Custom.GetData())
 	}
