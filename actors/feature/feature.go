@@ -59,6 +59,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
+	"kith/actors/feature/vault"
 	"kith/actors/feature/webhooks"
 )
 
@@ -86,6 +87,7 @@ var All = []entity.Feature{
 	encryption.Feature,
 	files.Feature,
 	stickers.Feature,
+	vault.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,
