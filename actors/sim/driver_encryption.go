@@ -48,7 +48,7 @@ func (d *driver) encryptedGroups() []*conversationModel {
 func (d *driver) planEncryptedGroup() {
 	if len(d.encryptedGroups()) == 0 {
 		d.conv = nil
-		d.planOwn(d.caller(false), &pb.CreateGroupRequest{Name: "secret", JoinRule: pb.JoinRule_OPEN, Encrypted: true})
+		d.planOwn(d.caller(false), &pb.CreateGroupRequest{RequestId: d.text("request_id"), Name: "secret", JoinRule: pb.JoinRule_OPEN, Encrypted: true})
 	}
 }
 
