@@ -200,7 +200,8 @@ func (d *driver) planSendFile(u *upload) {
 	case d.oneIn(3) && !u.viewOnce:
 		d.planOwn(u.by, &pb.ChangeProfileRequest{FirstName: &name, Avatar: &u.ref})
 	case d.oneIn(2) && !u.viewOnce:
-		d.planOwn(u.by, &pb.PutVaultItemRequest{Name: d.pick("link", "backup"), Ref: u.ref, TtlSeconds: ttlSeconds[d.w.rng.IntN(len(ttlSeconds)-1)]})
+		d.planOwn(u.by, &pb.PutVaultItemRequest{Name: "backup", Ref: u.ref, TtlSeconds: ttlSeconds[d.w.rng.IntN(len(ttlSeconds)-1)]})
+		d.planOwn(u.by, &pb.GetVaultItemRequest{Name: "backup"})
 	}
 }
 
