@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"path"
 	"strconv"
 )
@@ -25,8 +26,20 @@ func Upload(ctx context.Context, address, token, name string, bytes int64, file 
 		return "", err
 	}
 	ref = path.Base(created.Get("Location"))
-	if r, err = http.NewRequestWithContext(ctx, http.MethodPatch, address+"/v1/uploads/"+ref, file); err != nil {
-		return "", err
+	return ref, patch(ctx, address+"/v1/uploads/"+ref, token, bytes, file)
+}
+
+// UploadEncrypted sends the content of an upload that EncryptedFiles.Begin started. It does not resume after
+// an error.
+func UploadEncrypted(ctx context.Context, address, token, id string, bytes int64, file io.Reader) error {
+	return patch(ctx, address+"/v1/encrypted-uploads/"+url.PathEscape(id), token, bytes, file)
+}
+
+// patch sends the entire content of an upload.
+func patch(ctx context.Context, target, token string, bytes int64, file io.Reader) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPatch, target, file)
+	if err != nil {
+		return err
 	}
 	r.ContentLength = bytes
 	r.Header.Set("Upload-Offset", "0")
@@ -35,7 +48,7 @@ func Upload(ctx context.Context, address, token, name string, bytes int64, file 
 	if got := done.Get("Upload-Offset"); err == nil && got != strconv.FormatInt(bytes, 10) {
 		err = fmt.Errorf("the server received only %s of %d bytes", got, bytes)
 	}
-	return ref, err
+	return err
 }
 
 func tus(r *http.Request, token string, want int) (http.Header, error) {
@@ -51,7 +64,16 @@ func tus(r *http.Request, token string, want int) (http.Header, error) {
 // Fetch downloads a file. place is the file's ref followed by a query string, such as
 // "kith-…?conversation_id=17&seq=5". The caller must close the result.
 func Fetch(ctx context.Context, address, token, place string) (io.ReadCloser, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/v1/files/"+place, nil)
+	return download(ctx, address, token, "/v1/files/"+place)
+}
+
+// FetchEncrypted downloads a file of the EncryptedFiles service. The caller must close the result.
+func FetchEncrypted(ctx context.Context, address, token, id string) (io.ReadCloser, error) {
+	return download(ctx, address, token, "/v1/encrypted-files/"+url.PathEscape(id))
+}
+
+func download(ctx context.Context, address, token, target string) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address+target, nil)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a valid HTTP URL: %w", address, err)
 	}

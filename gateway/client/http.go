@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith/actors/entity"
 	"kith/gateway/wire"
 )
@@ -22,12 +24,31 @@ const maxReplyBytes = 4 << 20
 // base URL, such as "http://127.0.0.1:8000". An *Error means that the call had no effect. After any other
 // error the outcome is unknown, but a command with a request_id is safe to retry.
 func Post(ctx context.Context, address, token, method string, request []byte) (reply []byte, err error) {
+	return post(ctx, address, token, method, "application/json", request)
+}
+
+// PostProto is like Post, but encodes the request and decodes the reply as protobuf.
+func PostProto(ctx context.Context, address, token, method string, req, resp proto.Message) error {
+	data, err := proto.Marshal(req)
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", method, err)
+	}
+	if data, err = post(ctx, address, token, method, "application/protobuf", data); err != nil {
+		return err
+	}
+	if err := proto.Unmarshal(data, resp); err != nil {
+		return fmt.Errorf("decode the reply of %s: %w", method, err)
+	}
+	return nil
+}
+
+func post(ctx context.Context, address, token, method, mediaType string, request []byte) (reply []byte, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address+"/v1/"+method, bytes.NewReader(request))
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a valid HTTP URL: %w", address, err)
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
-	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Content-Type", mediaType)
 	resp, err := httpClient.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("reach the server: %w", Cause(err))

@@ -1,0 +1,221 @@
+package e2ee
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"kith/actors/pb"
+)
+
+// maxInvitations limits the invitations that wait for `start`. Beyond it, the oldest is dropped.
+const maxInvitations = 100
+
+// A secretEvent is the content of a kith.secret event.
+type secretEvent struct {
+	Chat    string          `json:"chat"`
+	N       uint64          `json:"n"`
+	Payload json.RawMessage `json:"payload"`
+
+	notify bool // whether sending it causes a push notification
+}
+
+// A reply is a queued `accept`, `ack` or `close`. Its fields are filled in when it is sent.
+type reply struct {
+	to          peerDevice
+	payloadType string
+}
+
+func (s *SecretChat) reply(to peerDevice, payloadType string) {
+	if r := (reply{to, payloadType}); !slices.Contains(s.replies, r) {
+		s.replies = append(s.replies, r)
+	}
+}
+
+func (s *SecretChat) isBoundTo(device peerDevice) bool { return s.bound != nil && *s.bound == device }
+
+func (d *Device) receiveSecret(sender peerDevice, event secretEvent) {
+	s, p := d.secrets[event.Chat], parsePayload(event.Payload)
+	if s == nil && p != nil && p.Type == "invite" && event.Chat != "" && len(event.Chat) <= maxIDBytes {
+		d.limitInvitations()
+		s = d.newSecretChat(event.Chat, sender.user)
+		s.bound = &sender
+	}
+	switch {
+	case s == nil || s.peer != sender.user:
+	case event.N > 0 && s.isBoundTo(sender):
+		s.receiveNumbered(event.N, p)
+	case event.N == 0 && p != nil:
+		s.receiveUnnumbered(sender, p)
+	}
+}
+
+// limitInvitations makes room for one more invitation.
+func (d *Device) limitInvitations() {
+	var waiting []*SecretChat
+	for _, s := range d.secrets {
+		if !s.inviter && !s.started {
+			waiting = append(waiting, s)
+		}
+	}
+	if len(waiting) >= maxInvitations {
+		delete(d.secrets, slices.MinFunc(waiting, func(a, b *SecretChat) int { return a.created.Compare(b.created) }).id)
+	}
+}
+
+// receiveNumbered applies the next payload. p is nil if it is invalid, and is then only acknowledged.
+func (s *SecretChat) receiveNumbered(n uint64, p *payload) {
+	if n > s.received+1 {
+		s.device.requestRetry(s.peer)
+		return
+	}
+	s.reply(*s.bound, "ack")
+	if n <= s.received {
+		return
+	}
+	s.received = n
+	if p != nil {
+		s.apply(*s.bound, p)
+	}
+	if p != nil && p.Type == "close" {
+		s.outbox = nil
+	}
+}
+
+func (s *SecretChat) receiveUnnumbered(sender peerDevice, p *payload) {
+	switch {
+	case p.Type == "accept" && s.inviter && s.bound == nil && !s.ended:
+		if s.device.isTrusted(sender.user, sender.master) {
+			s.bound, s.started, s.resend = &sender, true, backoff{}
+			s.device.linkTo(sender).pass = p.Pass
+		}
+	case p.Type == "accept" && s.inviter && !s.isBoundTo(sender):
+		s.device.linkTo(sender).pass = p.Pass
+		s.reply(sender, "close")
+	case !s.isBoundTo(sender):
+	case p.Type == "invite" && !s.inviter && !s.started:
+		s.device.linkTo(sender).pass = p.Pass
+		s.reply(sender, "accept")
+	case p.Type == "close" && !s.started:
+		delete(s.device.secrets, s.id)
+	case p.Type == "ack":
+		before := len(s.outbox)
+		if s.outbox = slices.DeleteFunc(s.outbox, func(e secretEvent) bool { return e.N <= p.Through }); len(s.outbox) < before {
+			s.resend = backoff{}
+			s.resend.attempted(s.device.cfg.Now())
+		}
+	}
+}
+
+func (d *Device) receiveRetry(sender peerDevice) {
+	d.linkTo(sender).suspect(d.cfg.Now())
+	for _, s := range d.secrets {
+		switch {
+		case s.isBoundTo(sender) && !s.started:
+			s.reply(sender, "accept")
+		case s.isBoundTo(sender), s.bound == nil && s.peer == sender.user:
+			s.resend = backoff{}
+		}
+	}
+}
+
+// sync does a secret chat's part of Device.Sync.
+func (s *SecretChat) sync(ctx context.Context) error {
+	s.deleteExpired()
+	if s.blocked = s.sendReplies(ctx); s.blocked == nil && len(s.outbox) > 0 {
+		if s.bound == nil {
+			s.blocked = s.invite(ctx)
+		} else {
+			s.blocked = s.flush(ctx)
+		}
+	}
+	return unlessWaiting(s.blocked)
+}
+
+func (s *SecretChat) sendReplies(ctx context.Context) error {
+	if len(s.replies) > 0 && s.device.IdentityChanged(s.peer) {
+		return ErrIdentityChanged
+	}
+	for ; len(s.replies) > 0; s.replies = s.replies[1:] {
+		r := s.replies[0]
+		if err := s.sendUnnumbered(ctx, []peerDevice{r.to}, r.payloadType); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendUnnumbered does not retry if a mailbox is full, because the other device repeats its own payload.
+func (s *SecretChat) sendUnnumbered(ctx context.Context, to []peerDevice, payloadType string) error {
+	p := &payload{Type: payloadType}
+	switch payloadType {
+	case "ack":
+		p.Through = s.received
+	case "invite", "accept":
+		resp := &pb.MailboxPassResponse{}
+		if err := s.device.call(ctx, "Mailbox.Pass", &pb.MailboxPassRequest{Address: s.device.Address(), UserId: s.peer}, resp); err != nil {
+			return err
+		}
+		p.Pass = resp.Pass
+	}
+	data, err := p.encode()
+	if err == nil {
+		_, err = s.device.sendEvents(ctx, 0, toEach(to, "kith.secret", secretEvent{Chat: s.id, Payload: data}))
+	}
+	return err
+}
+
+func (s *SecretChat) invite(ctx context.Context) error {
+	d := s.device
+	if !s.resend.isDue(d.cfg.Now()) {
+		return nil
+	}
+	switch err := d.fetchKeys(ctx, s.peer); {
+	case err != nil:
+		return err
+	case d.IdentityChanged(s.peer):
+		return ErrIdentityChanged
+	case len(d.users[s.peer].devices) == 0:
+		return ErrNoDevice
+	}
+	if err := s.sendUnnumbered(ctx, d.users[s.peer].devices, "invite"); err != nil {
+		return err
+	}
+	s.resend.attempted(d.cfg.Now())
+	return nil
+}
+
+// flush sends the new payloads of the outbox, or all of them if a resend is due.
+func (s *SecretChat) flush(ctx context.Context) error {
+	d, due := s.device, s.resend.isDue(s.device.cfg.Now())
+	var events []outgoing
+	for _, e := range s.outbox {
+		if due || e.N > s.sentTo {
+			events = append(events, outgoing{*s.bound, "kith.secret", e, e.notify && e.N > s.sentTo})
+		}
+	}
+	complete, err := d.sendEvents(ctx, 0, events)
+	if err == nil && !complete {
+		err = s.checkDevice(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if s.sentTo = s.numbered; due {
+		s.resend.attempted(d.cfg.Now())
+	}
+	return nil
+}
+
+// checkDevice ends the chat if the other device no longer exists.
+func (s *SecretChat) checkDevice(ctx context.Context) error {
+	d := s.device
+	if err := d.fetchKeys(ctx, s.peer); err != nil {
+		return err
+	}
+	if slices.Contains(d.users[s.peer].devices, *s.bound) {
+		return nil
+	}
+	s.ended, s.outbox = true, nil
+	return ErrEnded
+}

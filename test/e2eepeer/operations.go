@@ -1,0 +1,135 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"kith/actors/pb"
+	"kith/gateway/client/e2ee"
+)
+
+// run runs the operations on a device, and passes the others to runInChat.
+func (all devices) run(ctx context.Context, r request) (object, error) {
+	d := all[r.Device]
+	if d == nil && r.Op != "open" {
+		return nil, fmt.Errorf("device %q is not open", r.Device)
+	}
+	switch r.Op {
+	case "open":
+		d, err := e2ee.Open(ctx, e2ee.Config{URL: r.URL, Token: func() (string, error) { return r.Token, nil }, RecoveryKey: r.RecoveryKey, Replace: r.Replace})
+		if err != nil {
+			return nil, err
+		}
+		all[r.Device] = d
+		return object{"address": d.Address(), "recovery_key": d.RecoveryKey()}, nil
+	case "close":
+		delete(all, r.Device)
+		return object{}, nil
+	case "sync":
+		err := d.Sync(ctx)
+		return object{"pending": d.Pending()}, err
+	case "accept_identity":
+		d.AcceptIdentity(r.User)
+		return object{}, nil
+	case "safety_number":
+		digits, err := d.SafetyNumber(ctx, r.User)
+		return object{"digits": digits}, err
+	case "start_secret":
+		s, err := d.StartSecretChat(r.User)
+		return object{"chat": s.ID()}, err
+	case "secret_chats":
+		chats := []object{}
+		for _, s := range d.SecretChats() {
+			chats = append(chats, object{"chat": s.ID(), "peer": s.Peer(), "started": s.Started(), "ended": s.Ended()})
+		}
+		return object{"chats": chats}, nil
+	}
+	return runInChat(ctx, d, r)
+}
+
+func runInChat(ctx context.Context, d *e2ee.Device, r request) (object, error) {
+	chat, err := findChat(d, r.Chat)
+	if err != nil {
+		return nil, err
+	}
+	secret, isSecret := chat.(*e2ee.SecretChat)
+	switch {
+	case r.Op == "send":
+		return send(ctx, d, chat, r)
+	case r.Op == "edit":
+		return object{}, chat.Edit(r.Target, pb.TextContent(r.Text))
+	case r.Op == "react":
+		return object{}, chat.React(r.Target, r.Emojis...)
+	case r.Op == "messages":
+		return list(chat), nil
+	case r.Op == "download":
+		return download(ctx, d, chat, r.Ref)
+	case r.Op == "read" && isSecret:
+		return object{}, secret.MarkRead(r.Target)
+	case r.Op == "close_secret" && isSecret:
+		return object{}, secret.Close()
+	case r.Op == "probe" && !isSecret:
+		return object{"decrypted": chat.(*e2ee.Conversation).CanDecrypt(r.Ciphertext)}, nil
+	}
+	return nil, fmt.Errorf("operation %q is unknown for this chat", r.Op)
+}
+
+func findChat(d *e2ee.Device, id string) (e2ee.Chat, error) {
+	for _, s := range d.SecretChats() {
+		if s.ID() == id {
+			return s, nil
+		}
+	}
+	number, err := strconv.ParseUint(id, 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("chat %q does not exist", id)
+	}
+	return d.Conversation(number), nil
+}
+
+// send sends a text, or a file with the text as its caption.
+func send(ctx context.Context, d *e2ee.Device, chat e2ee.Chat, r request) (object, error) {
+	draft := e2ee.Draft{Content: pb.TextContent(r.Text)}
+	if r.File != nil {
+		ref, key, err := d.Upload(ctx, r.File)
+		if err != nil {
+			return nil, err
+		}
+		file := &pb.File{Media: &pb.Media{Ref: ref, Mime: "application/octet-stream", Bytes: key.Bytes}, Name: "file.bin", Caption: r.Text}
+		draft = e2ee.Draft{Content: &pb.Content{Type: &pb.Content_File{File: file}}, Files: map[string]e2ee.FileKey{ref: key}}
+	}
+	id, err := chat.Send(draft)
+	return object{"message": id}, err
+}
+
+func list(chat e2ee.Chat) object {
+	messages := []object{}
+	for _, m := range chat.Messages() {
+		messages = append(messages, object{
+			"id": m.ID, "seq": m.Seq, "sender": m.Sender, "edited": m.Edited, "read": m.Read, "reactions": m.Reactions,
+			"text": m.Content.GetText().GetText() + m.Content.GetFile().GetCaption() + m.Content.GetImage().GetCaption(),
+			"refs": slices.AppendSeq([]string{}, maps.Keys(m.Files)),
+		})
+	}
+	reply := object{"messages": messages, "undecryptable": 0}
+	if c, ok := chat.(*e2ee.Conversation); ok {
+		reply["undecryptable"] = c.Undecryptable()
+	}
+	if err := chat.Blocked(); err != nil {
+		reply["blocked"] = err.Error()
+	}
+	return reply
+}
+
+func download(ctx context.Context, d *e2ee.Device, chat e2ee.Chat, ref string) (object, error) {
+	for _, m := range chat.Messages() {
+		if key, ok := m.Files[ref]; ok {
+			data, err := d.Download(ctx, ref, key)
+			return object{"data": data}, err
+		}
+	}
+	return nil, fmt.Errorf("no message has the file %q", ref)
+}
