@@ -13,6 +13,7 @@ import (
 	"os"
 	"path"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,6 +68,7 @@ var imports = map[string]string{
 	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile",
 	"gateway/certs":          "storage/keyfile",
 	"gateway/client":         "actors/entity actors/pb gateway/wire",
+	"gateway/client/e2ee":    "actors/entity actors/pb gateway/client gateway/wire",
 	"gateway/client/phone":   "geo",
 	"gateway/httpapi":        "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit",
 	"gateway/ratelimit":      "actors/entity actors/policy",
@@ -108,15 +110,22 @@ var imports = map[string]string{
 	"internal/service/webhooks":    "actors/entity actors/tenancy actors/pb gateway/wire actors/invoke internal/outbound internal/legal/processors internal/workgroup",
 	"internal/workgroup":           "",
 
-	".":            "actors/entity internal/cli", // The package that the main of a server calls.
-	"bench":        anything,
-	"cmd":          ".",
-	"docs":         "actors/entity actors/pb actors/policy web",
-	"docs/example": ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
-	"servers":      ". actors/conversation actors/user actors/entity actors/pb actors/policy servers", // Copies of the example.
-	"loadtest":     anything,
-	"web":          "",
+	".":             "actors/entity internal/cli", // The package that the main of a server calls.
+	"bench":         anything,
+	"cmd":           ".",
+	"docs":          "actors/entity actors/pb actors/policy web",
+	"docs/example":  ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
+	"servers":       ". actors/conversation actors/user actors/entity actors/pb actors/policy servers", // Copies of the example.
+	"loadtest":      anything,
+	"test/e2eepeer": "actors/pb gateway/client/e2ee",
+	"web":           "",
 }
+
+// e2eeClient is the only layer that may import the encryption libraries. The server never decrypts.
+const e2eeClient = "gateway/client/e2ee"
+
+// pureMautrix matches the packages of mautrix that need no C library.
+var pureMautrix = regexp.MustCompile(`^maunium.net/go/mautrix/(id|crypto/(goolm/.*|olm|signatures|canonicaljson))$`)
 
 // levels orders the top-level folders. A package must not import one of a higher level.
 var levels = map[string]int{"geo": 1, "storage": 1, "actors": 2, "gateway": 3, "loadtest": 4, "internal": 5, "cmd": 6}
@@ -245,6 +254,10 @@ func (c *checker) checkImports() {
 			pkg, ours = ".", true
 		}
 		switch {
+		case c.layer != e2eeClient && (strings.HasPrefix(pkg, "maunium.net/") || strings.HasPrefix(pkg, "filippo.io/age")):
+			c.say(i.Pos(), "only %s may import %s", e2eeClient, pkg)
+		case strings.HasPrefix(pkg, "maunium.net/") && !pureMautrix.MatchString(pkg):
+			c.say(i.Pos(), "%s may need libolm or SQLite", pkg)
 		case !ours || slices.Contains(strings.Fields(upwardImports[c.layer]), pkg):
 		case level(c.layer) > 0 && level(pkg) > level(c.layer):
 			c.say(i.Pos(), "%s may not import %s, which has a higher level", c.layer, pkg)
@@ -445,6 +458,8 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 		{"no package may import package kith", "actors/host/x.go", doc + `import "kith"`, []string{"may not import ."}},
 		{"no import points upwards", "loadtest/x.go", doc + `import "kith/internal/server"`, []string{"higher level"}},
 		{"the server may import everything", "internal/server/x.go", doc + `import ("kith/actors/host"; "kith/storage")`, nil},
+		{"the server has no encryption library", "internal/server/x.go", doc + `import "filippo.io/age"`, []string{"only gateway/client/e2ee"}},
+		{"no libolm", "gateway/client/e2ee/x.go", doc + `import "maunium.net/go/mautrix/crypto"`, []string{"libolm"}},
 		{"tests may too", "actors/entity/x_test.go", doc + `import "kith/actors/host"; import "os"; func f() { go f() }`, nil},
 
 		{"no network", "actors/entity/x.go", doc + `import "net/http"`, []string{"imports net/http"}},

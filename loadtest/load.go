@@ -73,6 +73,11 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.Encrypted {
+		if err := l.encryptDirects(ctx); err != nil {
+			return nil, errors.Join(err, l.pool.close())
+		}
+	}
 	return l.run(ctx)
 }
 
@@ -462,9 +467,10 @@ func (r *Report) verdict() error {
 	return nil
 }
 
-// verdict checks the report's counts and then verifies the stored history.
+// verdict checks the report's counts and then verifies the stored history, unless the server has erased it
+// because it was encrypted.
 func (l *load) verdict(ctx context.Context, r *Report) error {
-	if err := r.verdict(); err != nil || l.server.URL == "" {
+	if err := r.verdict(); err != nil || l.server.URL == "" || l.plan.Encrypted {
 		return err
 	}
 	if err := l.readBack(ctx); err != nil {

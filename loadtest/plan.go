@@ -24,6 +24,7 @@ type Plan struct {
 	Connections int           // idle connections
 	InFlight    int           // in-flight messages per sender
 	Size        int           // message or document size in bytes
+	Encrypted   bool          // direct: send random ciphertext, and acknowledge its delivery
 	Images      bool          // files: send images instead of documents
 	Width       int           // files: image width in pixels
 	Stored      int           // files: number of files to preload
@@ -77,6 +78,7 @@ type Parameters struct {
 	Connections int     `json:"connections,omitempty"`
 	InFlight    int     `json:"inflight,omitempty"`
 	SizeBytes   int     `json:"size_bytes,omitempty"`
+	Encrypted   bool    `json:"encrypted,omitempty"`
 	Width       int     `json:"width,omitempty"` // image width in pixels
 	Stored      int     `json:"stored,omitempty"`
 	Cities      int     `json:"cities,omitempty"`
@@ -107,7 +109,7 @@ func (p Plan) parameters() Parameters {
 		Load: p.Kind, Users: p.Users, Members: p.Members, Senders: p.Senders, Connections: p.Connections, Online: p.Online, Posts: p.Posts, Comments: p.Comments,
 		Messages: p.Messages, Chats: p.Chats, Searches: p.Searches, Pieces: p.Pieces, PaceS: p.Pace.Seconds(), Dialogs: p.Dialogs, Rate: p.Rate,
 		Churn: p.Churn, AwayS: p.Away.Seconds(), Bystanders: p.Bystanders, Rounds: p.Rounds, Reads: p.Reads, Typing: p.Typing, History: p.History,
-		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, WarmupS: p.Warmup.Seconds(),
+		Stored: p.Stored, Cities: p.Cities, Stadium: p.Stadium, Finds: p.Finds, Moves: p.Moves, InMemory: p.InMemory, Encrypted: p.Encrypted, WarmupS: p.Warmup.Seconds(),
 	}
 	if p.Connections == 0 {
 		out.InFlight, out.SizeBytes, out.DurationS = p.InFlight, p.Size, p.Duration.Seconds()
@@ -156,6 +158,9 @@ func (p Plan) String() string {
 	}
 	if p.Away != 0 {
 		parts = append(parts, fmt.Sprint("away=", p.Away))
+	}
+	if q.Encrypted {
+		parts = append(parts, "encrypted")
 	}
 	if q.InMemory {
 		parts = append(parts, "in-memory")

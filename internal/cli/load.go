@@ -138,8 +138,9 @@ type LoadDirectCmd struct {
 	messageFlags
 	nodeFlags
 	processFlags
-	Users    int  `default:"400" help:"Number of users (two per conversation)."`
-	WithEcho bool `name:"echo" help:"Run the same load against a plain echo server first, and compare latencies."`
+	Users     int  `default:"400" help:"Number of users (two per conversation)."`
+	WithEcho  bool `name:"echo" help:"Run the same load against a plain echo server first, and compare latencies."`
+	Encrypted bool `help:"Use end-to-end encrypted chats: send random ciphertext for a text of --size, and acknowledge each delivery. A running server needs encrypt_directs."`
 }
 
 // Help returns the detailed help for `kith load direct`.
@@ -148,6 +149,7 @@ func (LoadDirectCmd) Help() string {
 
   kith load direct --spawn
   kith load direct --spawn --inflight 1 --raw --echo
+  kith load direct --spawn --encrypted
   kith load direct --spawn --nodes 3
   kith load direct --addr 10.0.0.1:8000,10.0.0.2:8000,10.0.0.3:8000
 
@@ -161,11 +163,15 @@ func (c *LoadDirectCmd) Run() error {
 	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
 		return err
 	}
-	plan.Users = c.Users
+	plan.Users, plan.Encrypted = c.Users, c.Encrypted
 	all, err := c.processes(&c.loadFlags)
 	switch {
 	case err != nil:
 		return err
+	case c.Encrypted && (all != nil || c.WithEcho):
+		return usage("--encrypted needs a single load process, and cannot be used with --echo")
+	case c.Encrypted:
+		return c.measure(plan, c.Users, loadtest.Direct, "tenants.demo.policy.encrypt_directs=true")
 	case all != nil && c.WithEcho:
 		return usage("--echo needs a single load process")
 	case all != nil:

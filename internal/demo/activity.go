@@ -47,7 +47,7 @@ func (t *Town) watch(ctx context.Context) error {
 		t.sleep()
 	case !quiet && !t.awake:
 		t.awake, t.active = true, time.Now()
-		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.follow, t.moveResident, t.stageEncounter} {
+		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.syncDevices, t.follow, t.moveResident, t.stageEncounter} {
 			t.after(0, do)
 		}
 	}

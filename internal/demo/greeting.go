@@ -37,11 +37,18 @@ func (t *Town) greetNewcomers(ctx context.Context) error {
 		if !direct.Opened {
 			continue // They have talked before.
 		}
-		content := pb.TextContent(fmt.Sprintf(greeting, cards.People[0].FirstName, host.FirstName))
-		req := &pb.SendRequest{ConversationId: direct.ConversationId, RequestId: "greeting", Content: content}
-		if err := t.call(ctx, host.ID, "Messages.Send", req, &pb.SendResponse{}); err != nil {
+		if err := t.greet(ctx, t.people[host.ID], direct.ConversationId, fmt.Sprintf(greeting, cards.People[0].FirstName, host.FirstName)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// greet sends a greeting. An encrypted one waits until the newcomer has a device.
+func (t *Town) greet(ctx context.Context, host *resident, conversation uint64, text string) error {
+	if t.encryptsDirects && host.device != nil {
+		return t.sendEncrypted(ctx, host, host.device.Conversation(conversation), text)
+	}
+	req := &pb.SendRequest{ConversationId: conversation, RequestId: "greeting", Content: pb.TextContent(text)}
+	return t.call(ctx, host.ID, "Messages.Send", req, &pb.SendResponse{})
 }

@@ -61,6 +61,10 @@ func (t *Town) handleMessage(h visitorMessage) {
 		return
 	}
 	c.heard, t.active, t.seen = h.event.Seq, time.Now(), time.Now()
+	if sent.Content.GetEncrypted() != nil {
+		t.after(0, func(ctx context.Context) error { return t.syncDevice(ctx, h.by) })
+		return
+	}
 	if isPoll(sent) {
 		t.poll(c, h)
 		return

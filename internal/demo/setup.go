@@ -36,6 +36,9 @@ func (t *Town) build(ctx context.Context) error {
 	if err := forEachParallel(t.Script.People, func(p *Person) error { return errors.Join(t.createProfile(ctx, p), t.giveConsent(ctx, p)) }); err != nil {
 		return err
 	}
+	if err := t.checkEncryption(ctx); err != nil {
+		return err
+	}
 	for _, c := range t.Script.Chats {
 		t.chats = append(t.chats, &chat{Chat: c, seqs: make([]uint64, len(c.Lines))})
 	}
@@ -98,10 +101,13 @@ func (t *Town) createProfile(ctx context.Context, p *Person) error {
 }
 
 // createChat creates a conversation and adds its members, or finds the existing conversation and its
-// position in the script. c.id stays 0 if the creator has left.
+// position in the script. c.id stays 0 if the creator has left, or if the chat would be encrypted.
 func (t *Town) createChat(ctx context.Context, c *chat) error {
 	if c.id != 0 {
 		return nil // build has already created the main group.
+	}
+	if c.Kind == "direct" && t.encryptsDirects {
+		return nil // The script has lines for visitors, whose keys the town does not have.
 	}
 	var err error
 	request, founder := fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID], c.With[0]

@@ -16,8 +16,8 @@ import (
 
 	"kith/actors/pb"
 	"kith/gateway/client"
+	"kith/gateway/client/e2ee"
 	"kith/gateway/client/phone"
-	"kith/gateway/wire"
 	"kith/geo"
 )
 
@@ -63,6 +63,10 @@ type Town struct {
 
 	greeted map[string]bool // by user ID
 
+	encryption      bool            // whether the tenant offers end-to-end encryption
+	encryptsDirects bool            // whether all direct conversations are encrypted
+	noticed         map[string]bool // the IDs of the visitors' encrypted messages
+
 	center     *geo.Point // nil until a visitor turns on People Nearby
 	encounters int
 }
@@ -71,6 +75,7 @@ type Town struct {
 type resident struct {
 	*Person
 	phone.Phone
+	device *e2ee.Device // nil for visitors, and without encryption
 
 	mu     sync.Mutex // guards the fields below, because build makes concurrent calls
 	client *client.Client
@@ -98,7 +103,7 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	}
 	t := &Town{
 		Config: cfg, rng: rand.New(rand.NewPCG(rand.Uint64(), 0)), people: map[string]*resident{},
-		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{}, greeted: map[string]bool{},
+		inbox: make(chan visitorMessage, inboxSize), said: map[string]int{}, greeted: map[string]bool{}, noticed: map[string]bool{},
 	}
 	for _, p := range cfg.Script.People {
 		t.people[p.ID] = &resident{Person: p}
@@ -114,6 +119,7 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 func (t *Town) Run(ctx context.Context) {
 	defer t.close()
 	t.seen = time.Now() // Start awake, since a visitor is likely to connect soon.
+	t.report(ctx, t.openDevices(ctx))
 	t.after(0, t.watch)
 	for ctx.Err() == nil {
 		select {
@@ -225,15 +231,10 @@ func (t *Town) callHTTP(ctx context.Context, p *resident, method string, req, re
 	if err != nil {
 		return err
 	}
-	body, err := wire.AppendJSON(nil, req)
-	if err != nil {
-		return err
-	}
-	reply, err := client.Post(ctx, t.HTTP, token, method, body)
-	if err != nil {
+	if err := client.PostProto(ctx, t.HTTP, token, method, req, resp); err != nil {
 		return fmt.Errorf("call %s as %s over HTTP: %w", method, p.ID, err)
 	}
-	return wire.UnmarshalJSON(reply, resp)
+	return nil
 }
 
 // leave closes the resident's connection, if any.

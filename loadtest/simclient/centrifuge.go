@@ -119,12 +119,14 @@ const (
 
 // Message implements Codec.
 func (c Centrifuge) Message(run string, conversation uint64, textBytes int) (*Message, error) {
-	requestID := run + requestMiddle + strings.Repeat("0", requestDigits)
 	text := filler(textBytes)
-	frame, err := c.Call(FirstID, "Messages.Send", &pb.SendRequest{
-		ConversationId: conversation, RequestId: requestID,
-		Content: pb.TextContent(text),
-	})
+	return c.message(run, conversation, pb.TextContent(text), text)
+}
+
+// message returns a reusable frame whose Text is the place of text within content.
+func (c Centrifuge) message(run string, conversation uint64, content *pb.Content, text string) (*Message, error) {
+	requestID := run + requestMiddle + strings.Repeat("0", requestDigits)
+	frame, err := c.Call(FirstID, "Messages.Send", &pb.SendRequest{ConversationId: conversation, RequestId: requestID, Content: content})
 	if err != nil {
 		return nil, err
 	}

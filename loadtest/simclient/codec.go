@@ -63,8 +63,10 @@ type Message struct {
 	Text []byte // the text within frame; the caller may overwrite it
 
 	frame   []byte
-	id      []byte // the command ID within frame
-	request []byte // the digits at the end of the request id
+	id      []byte   // the command ID within frame
+	request []byte   // the digits at the end of the request id
+	random  [][]byte // the fields within frame that randomize overwrites
+	seed    uint64
 	put     func(b []byte, id uint64)
 	peer    PeerProtocol // if set, encodes each frame from scratch
 
@@ -77,6 +79,7 @@ func (m *Message) Numbered(n uint64) []byte {
 		m.frame = m.peer.AppendMessage(m.frame[:0], n, m.Text)
 		return m.frame
 	}
+	m.randomize(n)
 	m.put(m.id, FirstID+n*(1+m.others)+m.membership)
 	for i := len(m.request) - 1; i >= 0; i, n = i-1, n>>4 {
 		m.request[i] = "0123456789abcdef"[n&15]

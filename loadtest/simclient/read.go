@@ -11,7 +11,7 @@ import (
 )
 
 // Field numbers of github.com/centrifugal/protocol, client.proto, and of Kith's own
-// messages. All are below 16.
+// messages.
 const (
 	replyID, replyError, replyPush, replyRPC = 1, 2, 4, 13
 
@@ -21,10 +21,11 @@ const (
 	pushChannel, pushPublication, pushSignal = 2, 4, 8
 	publicationData, publicationOffset       = 4, 6
 
-	eventType, eventBody = 1, 5
-	sentContent          = 1
-	contentText          = 1
-	textText             = 1
+	eventType, eventBody                  = 1, 5
+	sentContent                           = 1
+	contentText                           = 1
+	textText                              = 1
+	contentEncrypted, encryptedCiphertext = 16, 1
 
 	// messageSent is the number of the event MessageSent.
 	messageSent = 0x10
@@ -200,6 +201,9 @@ func readPublication(channel, b []byte, h Handler) error {
 		return errors.Join(err, h.Received(channel, seq, nil))
 	}
 	text, err := within(event, eventBody, sentContent, contentText, textText)
+	if err == nil && text == nil {
+		text, err = within(event, eventBody, sentContent, contentEncrypted, encryptedCiphertext)
+	}
 	if err != nil {
 		return err
 	}
@@ -274,7 +278,10 @@ func readLinePublication(channel, event []byte, h Handler) error {
 	if !bytes.HasPrefix(event, []byte(`{"type":"MessageSent"`)) {
 		return h.Received(channel, seq, nil)
 	}
-	_, text, _ := bytes.Cut(event, []byte(`"text":{"text":"`))
+	_, text, plain := bytes.Cut(event, []byte(`"text":{"text":"`))
+	if !plain {
+		_, text, _ = bytes.Cut(event, []byte(`"ciphertext":"`))
+	}
 	text, _, _ = bytes.Cut(text, []byte{'"'}) // The oracle's texts contain no escapes.
 	return h.Received(channel, seq, orEmpty(text))
 }

@@ -64,6 +64,7 @@ type Conversation struct {
 	number  int    // index within the run
 	id      uint64 // server-assigned ID; 0 until known
 	channel string
+	roster  *uint32 // nil unless the conversation is encrypted
 	free    []*User // users with free slots
 	spare   []*User
 	out     []byte
@@ -141,9 +142,10 @@ type Step struct {
 // User is a conversation member with one connection. It sends a handshake, then the commands of its
 // script in order, then messages.
 type User struct {
-	Name   string
-	Script []Step
-	Link   Link
+	Name    string
+	Script  []Step
+	Link    Link
+	Address string // the published address, in an encrypted conversation
 
 	conversation *Conversation
 	member       int
@@ -266,7 +268,12 @@ func (u *User) Next(now int64) ([]byte, error) {
 	c := u.conversation
 	if u.message == nil {
 		var err error
-		if u.message, err = u.Codec().Message(c.config.Run, c.id, c.config.TextBytes); err != nil {
+		if c.roster != nil {
+			u.message, err = u.encryptedMessage()
+		} else {
+			u.message, err = u.Codec().Message(c.config.Run, c.id, c.config.TextBytes)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", u.Name, err)
 		}
 		if memberships := u.Host().memberships; memberships != nil {
@@ -304,6 +311,9 @@ func (u *User) Pinged() { u.out = append(u.out, u.Codec().Pong()...) }
 
 // Replied implements Handler.
 func (u *User) Replied(id uint32, data []byte) error {
+	if id == ackID {
+		return nil
+	}
 	if c, called := u.calls[id]; called {
 		delete(u.calls, id)
 		Record(c.times, u.now-c.due)
@@ -353,6 +363,9 @@ func (u *User) Acked(id uint32, seq uint64) error {
 // Received implements Handler.
 func (u *User) Received(channel []byte, seq uint64, text []byte) error {
 	if membership := u.membershipOf(channel); membership != nil {
+		if membership.conversation.roster != nil {
+			return membership.heardEncrypted(seq, text, u.now)
+		}
 		membership.heard(seq, text, u.now)
 	} else if at, known := u.first[string(channel)]; known { // The user's own log.
 		at.Seq = seq

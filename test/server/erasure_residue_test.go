@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,7 +69,13 @@ func findInFiles(t *testing.T, dir string, canaries ...string) (left []string) {
 }
 
 // allVersions returns all keys and values of a table, also those that are deleted or overwritten.
-func allVersions(t *testing.T, table []byte) (all []byte) {
+func allVersions(t *testing.T, table []byte) []byte {
+	t.Helper()
+	return bytes.Join(rowVersions(t, table), nil)
+}
+
+// rowVersions is like allVersions, but returns the key and value of each version separately.
+func rowVersions(t *testing.T, table []byte) (all [][]byte) {
 	t.Helper()
 	o := &pebble.Options{}
 	o.EnsureDefaults()
@@ -79,7 +86,7 @@ func allVersions(t *testing.T, table []byte) (all []byte) {
 	for kv := it.First(); kv != nil; kv = it.Next() {
 		val, _, err := kv.Value(nil)
 		must(t, err)
-		all = append(append(all, kv.K.UserKey...), val...)
+		all = append(all, slices.Concat(kv.K.UserKey, val))
 	}
 	must(t, errors.Join(it.Close(), r.Close()))
 	return all

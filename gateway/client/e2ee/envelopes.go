@@ -112,7 +112,7 @@ func toEach(devices []peerDevice, eventType string, content any) (events []outgo
 func (d *Device) sendEvents(ctx context.Context, conversation uint64, events []outgoing) (complete bool, err error) {
 	total := len(events)
 	events = slices.DeleteFunc(events, func(e outgoing) bool {
-		return d.IdentityChanged(e.to.user) || e.to.master != d.users[e.to.user].pinned.master
+		return d.identityChanged(e.to.user) || e.to.master != d.users[e.to.user].pinned.master
 	})
 	if err := d.startSessions(ctx, events); err != nil {
 		return false, err

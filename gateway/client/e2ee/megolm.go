@@ -174,7 +174,7 @@ func (c *Conversation) recipients() (devices []peerDevice, err error) {
 		if c.peer != "" && user != c.peer && user != d.user {
 			return nil, errors.New("the server lists a third user in a direct conversation")
 		}
-		if d.IdentityChanged(user) {
+		if d.identityChanged(user) {
 			return nil, ErrIdentityChanged
 		}
 		devices = append(devices, d.users[user].devices...)

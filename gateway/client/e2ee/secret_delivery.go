@@ -133,7 +133,7 @@ func (s *SecretChat) sync(ctx context.Context) error {
 }
 
 func (s *SecretChat) sendReplies(ctx context.Context) error {
-	if len(s.replies) > 0 && s.device.IdentityChanged(s.peer) {
+	if len(s.replies) > 0 && s.device.identityChanged(s.peer) {
 		return ErrIdentityChanged
 	}
 	for ; len(s.replies) > 0; s.replies = s.replies[1:] {
@@ -173,7 +173,7 @@ func (s *SecretChat) invite(ctx context.Context) error {
 	switch err := d.fetchKeys(ctx, s.peer); {
 	case err != nil:
 		return err
-	case d.IdentityChanged(s.peer):
+	case d.identityChanged(s.peer):
 		return ErrIdentityChanged
 	case len(d.users[s.peer].devices) == 0:
 		return ErrNoDevice

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -38,16 +39,20 @@ type peerDevice struct {
 	master  id.Ed25519 // of the identity that signed the device
 }
 
-// IdentityChanged reports whether a user's identity differs from the pinned one. If so, the device sends
-// them nothing.
-func (d *Device) IdentityChanged(user string) bool {
+// ChangedIdentities returns the users whose identity differs from the pinned one. The device sends them
+// nothing.
+func (d *Device) ChangedIdentities() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.users)), func(user string) bool { return !d.identityChanged(user) })
+}
+
+func (d *Device) identityChanged(user string) bool {
 	keys := d.users[user]
 	return keys != nil && keys.current.master != keys.pinned.master
 }
 
 // AcceptIdentity pins another user's changed identity, so that sending resumes.
 func (d *Device) AcceptIdentity(user string) {
-	if user == d.user || !d.IdentityChanged(user) {
+	if user == d.user || !d.identityChanged(user) {
 		return
 	}
 	keys := d.users[user]

@@ -26,7 +26,13 @@ type Server struct {
 // configuration or data directory.
 func Start(t testing.TB, c config.Config) (*Server, error) {
 	t.Helper()
-	n, err := server.New(c, slog.New(slog.DiscardHandler), false)
+	return StartWithLog(t, c, slog.New(slog.DiscardHandler))
+}
+
+// StartWithLog is like Start, but keeps the server's log.
+func StartWithLog(t testing.TB, c config.Config, log *slog.Logger) (*Server, error) {
+	t.Helper()
+	n, err := server.New(c, log, false)
 	if err != nil {
 		return nil, err
 	}

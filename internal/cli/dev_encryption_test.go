@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"context"
+	"sync"
+	"testing"
+
+	"kith/actors/pb"
+	"kith/gateway/client/e2ee"
+	"kith/internal/demo"
+	"kith/internal/server/servertest"
+)
+
+func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir(), "tenants.demo.policy.encrypt_directs=true")
+	script, err := demo.Read(replyOnlyScript)
+	must(t, err)
+	ann, err := e2ee.Open(t.Context(), e2ee.Config{URL: s.HTTPURL(), Token: func() (string, error) { return s.UserToken("ann") }})
+	must(t, err)
+	for range 2 { // The second run is a restart, after which lev must have the same identity.
+		c := townOf(s.Node, 100)
+		c.Script, c.OnError = script, func(err error) { t.Log(err) }
+		c.Newcomers = func() []string { return []string{"ann"} } // Keeps the town awake.
+		town, err := demo.Open(t.Context(), c)
+		must(t, err)
+		live, stop := context.WithCancel(t.Context())
+		var over sync.WaitGroup
+		over.Go(func() { town.Run(live) })
+		t.Cleanup(over.Wait)
+
+		servertest.Eventually(t, "ann is greeted", func() bool {
+			must(t, ann.Sync(t.Context()))
+			return len(ann.Conversations()) == 1 && len(ann.Conversations()[0].Messages()) > 0
+		})
+		wantAnswer(t, ann, ann.Conversations()[0])
+		secret, err := ann.StartSecretChat("lev")
+		must(t, err)
+		if wantAnswer(t, ann, secret); !secret.Messages()[0].Read {
+			t.Error("lev has answered without a read receipt")
+		}
+		stop()
+		over.Wait()
+	}
+}
+
+func wantAnswer(t *testing.T, d *e2ee.Device, chat e2ee.Chat) {
+	t.Helper()
+	want := len(chat.Messages()) + 2
+	_, err := chat.Send(e2ee.Draft{Content: pb.TextContent("Hello!")})
+	must(t, err)
+	servertest.Eventually(t, "lev answers", func() bool {
+		must(t, d.Sync(t.Context()))
+		return len(chat.Messages()) >= want
+	})
+	if got := chat.Messages()[want-1]; got.Content.GetText().GetText() != "Hello yourself!" || got.Untrusted {
+		t.Errorf("the answer is %+v", got)
+	}
+}
