@@ -169,7 +169,7 @@ func TestSecretChat_PurgeLeavesNoLink(t *testing.T) {
 	}
 	var forms [][][]byte
 	for _, d := range devices {
-		forms = append(forms, d.identifiers(s.tenantNumber()))
+		forms = append(forms, d.identifiers(s.Tenants.All()[0].Number))
 	}
 	s.AwaitSettled()
 	s.wantEqualStores(t, len(nodes))

@@ -11,13 +11,13 @@ import (
 )
 
 // publishAddress gives a user an identity and an address that equals their user ID. more adds request fields.
-func publishAddress(t *testing.T, s *servertest.Server, user, more string) {
+func publishAddress(t *testing.T, s *testServer, user, more string) {
 	t.Helper()
 	s.MustCall(t, user, "Keys.SetIdentity", `{"master_key":"m","self_signing_key":"s","user_signing_key":"u","secrets":"eA=="}`, &struct{}{})
 	s.MustCall(t, user, "Keys.Publish", `{"address":"`+user+`","master_key":"m","device_keys":"d"`+more+`}`, &struct{}{})
 }
 
-func postAs(t *testing.T, s *servertest.Server, user, method, body string) servertest.Response {
+func postAs(t *testing.T, s *testServer, user, method, body string) servertest.Response {
 	t.Helper()
 	return s.Post(t, method, body, "Authorization", "Bearer "+s.DeviceToken(t, user, "test", 0))
 }
