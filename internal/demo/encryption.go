@@ -46,6 +46,11 @@ func (t *Town) openDevices(ctx context.Context) error {
 
 // openDevice keeps the identity of an earlier run, so that visitors see no warning. It never replaces one.
 func (t *Town) openDevice(ctx context.Context, p *resident) (*e2ee.Device, error) {
+	// By default, the server drops invitations to secret chats from strangers.
+	open := &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY}
+	if err := t.callHTTP(ctx, p, "Privacy.Set", open, &pb.SetPrivacyResponse{}); err != nil {
+		return nil, err
+	}
 	stored := &pb.VaultEntry{}
 	err := t.callHTTP(ctx, p, "Vault.Get", &pb.GetVaultItemRequest{Name: recoveryItem}, stored)
 	key := string(stored.Data)

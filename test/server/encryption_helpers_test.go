@@ -184,6 +184,8 @@ func (s *testServer) createEncryptedGroup(owner *e2eeDevice, others ...*e2eeDevi
 // startSecretChat returns both ends of a new secret chat.
 func startSecretChat(t *testing.T, from, to *e2eeDevice) (inviter, invited *e2ee.SecretChat) {
 	t.Helper()
+	// The inviter's own rules do not admit the answers, so they need the pass.
+	to.call("Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY}, &pb.SetPrivacyResponse{})
 	inviter, err := from.StartSecretChat(to.User())
 	must(t, err)
 	syncUntil(t, "the secret chat has started", func() bool { return from.Pending() == 0 }, from, to)

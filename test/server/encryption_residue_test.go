@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"kith/actors/cluster"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/client/e2ee"
@@ -89,7 +90,8 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	ordinary := map[string][]string{logs: {plainText}, backup: {plainText}, s.BackupDir: {plainFile}, filepath.Join(s.Dir, datadir.Index): {plainText}, filepath.Join(s.Dir, datadir.Files): {plainFile}}
 	for _, node := range slices.Backward(nodes) {
 		node.Close(t)
-		ordinary[filepath.Join(node.Dir, datadir.Store)] = []string{plainText} // The store includes the Raft log.
+		ordinary[filepath.Join(node.Dir, datadir.Store)] = []string{plainText}
+		ordinary[filepath.Join(node.Dir, cluster.Folder, "log")] = []string{plainText}
 		ordinary[node.Dir] = nil
 	}
 	hidden := withBase64(hiddenText, hiddenFile, ann.RecoveryKey())
@@ -120,8 +122,8 @@ func (d *e2eeDevice) identifiers(tenant entity.Tenant) (forms [][]byte) {
 		binary.AppendUvarint(nil, number), strconv.AppendUint(nil, number, 10))
 }
 
-// records returns the smallest units in which a stopped node could link two users: each current row, each
-// version of a row in a table, and each line of the log.
+// records returns the smallest units in which a stopped node could link two users: each current row of the
+// store and the Raft log, each version of a row in a table, and each line of the log.
 func (s *testServer) records(t *testing.T, logs string) [][]byte {
 	t.Helper()
 	all := bytes.Split(servertest.ReadFile(t, filepath.Join(logs, "kith.log")), []byte("\n"))
@@ -130,7 +132,12 @@ func (s *testServer) records(t *testing.T, logs string) [][]byte {
 			all = append(all, rowVersions(t, servertest.ReadFile(t, path))...)
 		}
 	}
-	db, err := storage.Open(storage.Config{Dir: filepath.Join(s.Dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
+	return slices.Concat(all, currentRows(t, filepath.Join(s.Dir, datadir.Store)), currentRows(t, filepath.Join(s.Dir, cluster.Folder, "log")))
+}
+
+func currentRows(t *testing.T, dir string) (all [][]byte) {
+	t.Helper()
+	db, err := storage.Open(storage.Config{Dir: dir, MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	view := db.View()
 	err = view.Scan([]byte{0}, bytes.Repeat([]byte{0xFF}, 32), false, func(key, val []byte) bool {

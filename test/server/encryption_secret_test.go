@@ -89,7 +89,8 @@ func TestSecretChat_IgnoresReplayedEnvelope(t *testing.T) {
 	}
 }
 
-// The server hands out a one-time key that bob has already used.
+// The server hands out a one-time key that bob has already used. Ann's privacy rules drop his kith.retry,
+// because he could not read her pass, so she must start a new session by herself.
 func TestSecretChat_SurvivesReusedKey(t *testing.T) {
 	t.Parallel()
 	s, ann, bob := startSecretPair(t)
@@ -102,5 +103,7 @@ func TestSecretChat_SurvivesReusedKey(t *testing.T) {
 	must(t, err)
 	ann.sync()
 	stop()
+	bob.sync()
+	ann.ahead = time.Hour
 	syncUntil(t, "the chat has started", anns.Started, bob, ann)
 }

@@ -68,10 +68,13 @@ func (c *Conversation) answerRepairs(ctx context.Context) error {
 	now := c.device.cfg.Now()
 	maps.DeleteFunc(c.sent, func(_ uint64, m *sentMessage) bool { return now.Sub(m.at) >= repairWindow })
 	for requester, seqs := range c.requests {
-		slices.Sort(seqs)
+		if err := c.device.fetchKeys(ctx, requester.user); err != nil {
+			return err
+		}
+		listed := slices.Contains(c.device.users[requester.user].devices, requester) // It may have been signed out.
 		var events []outgoing
-		for _, seq := range slices.Compact(slices.Clone(seqs)) {
-			if m := c.sent[seq]; m != nil && slices.Contains(m.users, requester.user) {
+		for _, seq := range slices.Compact(slices.Sorted(slices.Values(seqs))) {
+			if m := c.sent[seq]; listed && m != nil && slices.Contains(m.users, requester.user) {
 				events = append(events, outgoing{to: requester, eventType: "kith.resend", content: resend{c.id, seq, m.opening}})
 			}
 		}

@@ -36,7 +36,8 @@ type SecretChat struct {
 }
 
 // StartSecretChat creates a secret chat with a user. The next Sync invites them, and messages wait until one
-// of their devices accepts.
+// of their devices accepts. The server drops the invitation unless the user's privacy rules allow messages
+// from the caller.
 func (d *Device) StartSecretChat(user string) (*SecretChat, error) {
 	s := d.newSecretChat(rand.Text(), user)
 	s.inviter = true

@@ -98,6 +98,8 @@ func (s *SecretChat) receiveUnnumbered(sender peerDevice, p *payload) {
 		s.reply(sender, "accept")
 	case p.Type == "close" && !s.started:
 		delete(s.device.secrets, s.id)
+	case p.Type == "close": // The other device no longer knows the chat.
+		s.ended, s.outbox = true, nil
 	case p.Type == "ack":
 		before := len(s.outbox)
 		if s.outbox = slices.DeleteFunc(s.outbox, func(e secretEvent) bool { return e.N <= p.Through }); len(s.outbox) < before {
@@ -177,6 +179,11 @@ func (s *SecretChat) invite(ctx context.Context) error {
 		return ErrIdentityChanged
 	case len(d.users[s.peer].devices) == 0:
 		return ErrNoDevice
+	}
+	if s.resend.delay > 0 { // A device that could not decrypt the pass may be unable to send kith.retry.
+		for _, device := range d.users[s.peer].devices {
+			d.linkTo(device).suspect(d.cfg.Now())
+		}
 	}
 	if err := s.sendUnnumbered(ctx, d.users[s.peer].devices, "invite"); err != nil {
 		return err
