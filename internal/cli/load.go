@@ -171,7 +171,7 @@ func (c *LoadDirectCmd) Run() error {
 	case c.Encrypted && (all != nil || c.WithEcho):
 		return usage("--encrypted needs a single load process, and cannot be used with --echo")
 	case c.Encrypted:
-		return c.measure(plan, c.Users, loadtest.Direct, "tenants.demo.policy.encrypt_directs=true")
+		return c.measure(plan, c.Users, loadtest.Direct, "tenants."+loadtest.Tenant+".policy.encrypt_directs=true")
 	case all != nil && c.WithEcho:
 		return usage("--echo needs a single load process")
 	case all != nil:

@@ -79,8 +79,13 @@ func TestEncryption_ServerHasNoPlainText(t *testing.T) {
 	exchangeCanaries(t, ann, bob, anns, bobs)
 	exchangeCanaries(t, ann, bob, ann.Conversation(group), bob.Conversation(group))
 
-	direct, ref := s.OpenDirect(t), s.Upload(t, "ann", "notes.txt", plainFile)
-	s.SendText(t, "ann", direct, plainText)
+	for range 40 { // The index omits the newest messages of a conversation.
+		queueText(t, ann.Conversation(group), hiddenText)
+	}
+	ann.sync()
+
+	direct, _ := s.sendIndexedOnly(t, plainText)
+	ref := s.Upload(t, "ann", "notes.txt", plainFile)
 	s.MustCall(t, "ann", "Messages.Send", fmt.Sprintf(`{"conversation_id":%s,"content":{"file":{"media":{"ref":%q}}}}`, direct, ref), new(json.RawMessage))
 	s.Log.Debug("the search must find this line", "text", plainText)
 	s.awaitIndexed(t)
