@@ -74,7 +74,7 @@ var (
 		key{"Authorization", impersonal}, key{"Content-Encoding", impersonal}, key{"Content-Type", impersonal}, key{"Ttl", impersonal})
 	// Push covers FCM and APNs. All keys except token are fields of pb.PushNotification.
 	Push = declare("App notifications", "Delivers notifications to your phone, if you turn them on.",
-		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"badge", unread},
+		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"user_id", notification}, key{"badge", unread},
 		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
