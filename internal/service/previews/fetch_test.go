@@ -31,7 +31,8 @@ func TestParsePage(t *testing.T) {
 		{"GBK by a late tag", "text/html", gbk + padding + `<meta charset="GB2312">`, "你好||"},
 		{"Windows-1251 by http-equiv", "", `<meta http-equiv="Content-Type" content="text/html; charset=windows-1251">` + "<title>\xe4\xe0</title>", "да||"},
 		{"undeclared UTF-8", "text/html", padding + "<title>你好</title>", "你好||"},
-		{"control characters", "", "<title>a\u202eb\x01c\xff</title>", "abc||"},
+		{"undeclared GBK", "text/html", gbk, "||"},
+		{"control characters", "text/html; charset=utf-8", "<title>a\u202eb\x01c\xff</title>", "abc||"},
 		{"long title", "", "<title>" + strings.Repeat("я", 201) + "</title>", strings.Repeat("я", 199) + "…||"},
 		{"no metadata", "", "<p>Hello", "||"},
 	} {

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"maps"
 	"mime"
 	"net/url"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/charset"
@@ -28,6 +30,8 @@ func parsePage(body io.Reader, contentType string, base *url.URL) page {
 	label := cmp.Or(charsetOf(contentType), meta["charset"], charsetOf(meta["content-type"]))
 	if encoding, name := charset.Lookup(label); encoding != nil && name != "utf-8" {
 		meta = scanMetadata(encoding.NewDecoder().Reader(&raw))
+	} else if label == "" { // Without a declaration, text that is not UTF-8 would be garbled.
+		maps.DeleteFunc(meta, func(_, value string) bool { return !utf8.ValidString(value) })
 	}
 	p := page{
 		title:       oneLine(cmp.Or(meta["og:title"], meta["twitter:title"], meta["title"]), conversation.MaxPreviewTitleChars),
