@@ -24,7 +24,7 @@ browserTest('cards: a link gets a preview, and only the server contacts the site
     requests.push(url);
     if (url === '/image') return response.end(image.buffer);
     response.write(
-      `<title>Tides in ${url.slice(1)}</title><meta name="description" content="High and low water for every day.">`,
+      `<title>Tides in ${url.slice(1)}</title><meta name="description" content="High and low water for every day of the month, with sunrise and sunset.">`,
     );
     response.end(url === '/May' ? '<meta property="og:image" content="/image">' : '');
   }).listen(0, '127.0.0.1');
@@ -60,6 +60,9 @@ browserTest('cards: a link gets a preview, and only the server contacts the site
 
   await ann.field.fill(`http://${host}/July`);
   await ann.page.getByText('Tides in July').waitFor();
+  await ann.page.setViewportSize({ width: 320, height: 640 });
+  const remove = await ann.page.getByRole('button', { name: 'Remove preview' }).boundingBox();
+  assert.ok(remove.x + remove.width <= 320, 'the button is off the screen of a phone');
   await click(ann.page, 'Remove preview');
   await ann.field.press('Enter');
 
