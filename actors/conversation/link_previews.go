@@ -2,7 +2,6 @@ package conversation
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,8 +16,6 @@ const (
 	maxPreviewURLBytes = 2048
 )
 
-var urlWithUser = regexp.MustCompile(`^\w+://[^/?#]*@`)
-
 // LinkOf returns the link card of a link message, a post or a text, or nil if c has none.
 func LinkOf(c *pb.Content) *pb.Link {
 	return cmp.Or(c.GetLink(), c.GetPost().GetLink(), c.GetText().GetPreview())
@@ -32,7 +29,8 @@ func ValidatePreviewURL(field, address string) error {
 	if len(address) > maxPreviewURLBytes {
 		return entity.ErrFieldTooLong.With(field, maxPreviewURLBytes)
 	}
-	if urlWithUser.MatchString(address) {
+	_, rest, _ := strings.Cut(address, "://")
+	if i := strings.IndexAny(rest, "@/?#"); i >= 0 && rest[i] == '@' {
 		return entity.ErrFieldInvalid.With(field, "must not contain a user name or password")
 	}
 	return nil

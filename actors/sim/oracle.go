@@ -450,10 +450,12 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 	if problem != "" {
 		o.w.fail("%s of %v returned a wrong reply to %s: %s: %v", c.Method.Name, c.Req, c.Caller.User, problem, res.Reply)
 	}
-	reply, ok := res.Reply.(*pb.HistoryResponse)
-	if !ok {
-		return
+	if reply, ok := res.Reply.(*pb.HistoryResponse); ok {
+		o.checkHistory(c, reply)
 	}
+}
+
+func (o *oracle) checkHistory(c *entity.Call, reply *pb.HistoryResponse) {
 	t := o.conversation(c.To)
 	for _, e := range reply.Events {
 		if problem := o.checkReturnedEvent(t, c.Caller.User, e); problem != "" {

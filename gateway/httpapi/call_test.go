@@ -433,7 +433,7 @@ func TestCall_ErrorHasReasonAndParams(t *testing.T) {
 	fx := start(t, nil)
 	resp, body := do(t, fx.request(t, "Messages.Send", `{"content":{"text":{"txt":"x"}}}`))
 	wantProblem(t, resp, body, http.StatusBadRequest, "invalid")
-	for _, want := range []string{`"reason":"unknown_field"`, `"params":{"field":"content.text.txt","valid_fields":"text, entities"}`} {
+	for _, want := range []string{`"reason":"unknown_field"`, `"params":{"field":"content.text.txt","valid_fields":"text, entities, preview"}`} {
 		if !strings.Contains(string(body), want) {
 			t.Errorf("body = %s, want it to contain %s", body, want)
 		}

@@ -313,9 +313,9 @@ func TestUnmarshalJSON_UnknownFieldListsValidFields(t *testing.T) {
 		into         proto.Message
 		field, valid string
 	}{
-		{`{"txt":1}`, new(pb.Text), "txt", "text, entities"},
-		{`{"content":{"text":{"txt":"x"}}}`, new(pb.SendRequest), "content.text.txt", "text, entities"},
-		{`{"` + strings.Repeat("long", 100) + `":1}`, new(pb.Text), strings.Repeat("long", 16), "text, entities"},
+		{`{"txt":1}`, new(pb.Text), "txt", "text, entities, preview"},
+		{`{"content":{"text":{"txt":"x"}}}`, new(pb.SendRequest), "content.text.txt", "text, entities, preview"},
+		{`{"` + strings.Repeat("long", 100) + `":1}`, new(pb.Text), strings.Repeat("long", 16), "text, entities, preview"},
 		{`{"txt":1}`, new(pb.Unreadable), "txt", "(none)"},
 	} {
 		var got *entity.Error

@@ -61,7 +61,7 @@ for (const dialect of dialects) {
     await hers.signalled('what bob has read', (s) => s.type === 'ReadMoved' && s.body.seq === second.seq);
     assert.deepEqual(
       hers.signals.map((s) => s.type),
-      ['ReadMoved'],
+      ['OwnRightsChanged', 'ReadMoved'], // Accepting lifts the limit on messages.
     );
   });
 
@@ -101,7 +101,7 @@ for (const dialect of dialects) {
       { text: { text: nasty, entities: [{ type: nasty, offset: 1, length: 1, value: nasty }] } },
       { image: { media, width: 4, height: 3, caption: nasty } },
       { file: { media, name: nasty, caption: nasty } },
-      { link: { url: nasty, title: nasty, description: nasty, media } },
+      { link: { url: 'https://example.com', title: nasty, description: nasty, media } },
       { location: { latitude: 52.5, longitude: -13.25, name: nasty } },
       { contact: { name: nasty, phone: nasty, user_id: nasty } },
       { custom: { type: nasty, data: nasty } },
