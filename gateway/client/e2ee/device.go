@@ -172,7 +172,7 @@ func eventBody(e *pb.Event, body proto.Message) bool {
 const (
 	// The delay before a request to another device is repeated doubles from minBackoff to maxBackoff.
 	minBackoff = 5 * time.Second
-	maxBackoff = time.Hour
+	maxBackoff = 6 * time.Hour
 )
 
 // A backoff schedules the attempts of a request. The zero value is due immediately.

@@ -14,7 +14,8 @@
 //
 // All keys and messages are kept in memory. Each call of Open therefore creates a new device, which has no
 // history and no secret chats, and unsent messages are lost when the process exits. Store the recovery key,
-// because the user's next device needs it. Backups and linking by QR code are not implemented.
+// because the user's next device needs it. Memory grows with the history, because messages and Megolm keys are
+// never evicted. Backups and linking by QR code are not implemented.
 //
 // # Libraries
 //

@@ -21,7 +21,7 @@ const (
 
 	// maxSessions limits the Olm sessions with one device. Older ones are kept for messages that are in transit.
 	maxSessions = 10
-	// retryEvery limits how often a device sends kith.retry to a user, or replaces an Olm session.
+	// retryEvery limits how often a device sends kith.retry after an Olm failure, or replaces an Olm session.
 	retryEvery = time.Minute
 	// maxBatchBytes keeps Mailbox.Send below the limit of 64 KiB for a request.
 	maxBatchBytes = 60 << 10

@@ -158,8 +158,8 @@ func handle[T any](sender peerDevice, event *olmEvent, handler func(peerDevice, 
 
 // A retry is the state of the kith.retry requests to one user.
 type retry struct {
-	wanted bool
 	sentAt time.Time
+	due    time.Time // zero unless a request is waiting
 }
 
 // reportFailure handles a message that Olm could not decrypt. A lost Megolm key needs no kith.retry, because
@@ -169,20 +169,24 @@ func (d *Device) reportFailure(user string, curve id.Curve25519, keysOnly bool) 
 		l.suspect(d.cfg.Now())
 	}
 	if !keysOnly && len(d.users[user].devices) > 0 {
-		d.requestRetry(user)
+		d.requestRetry(user, retryEvery)
 	}
 }
 
-func (d *Device) requestRetry(user string) {
+// requestRetry schedules a kith.retry for at least interval after the previous one.
+func (d *Device) requestRetry(user string, interval time.Duration) {
 	if d.retries[user] == nil {
 		d.retries[user] = &retry{}
 	}
-	d.retries[user].wanted = true
+	r := d.retries[user]
+	if due := r.sentAt.Add(interval); r.due.IsZero() || due.Before(r.due) {
+		r.due = due
+	}
 }
 
 func (d *Device) sendRetries(ctx context.Context) error {
 	for user, r := range d.retries {
-		if !r.wanted || d.cfg.Now().Sub(r.sentAt) < retryEvery {
+		if r.due.IsZero() || d.cfg.Now().Before(r.due) {
 			continue
 		}
 		if _, err := d.sendEvents(ctx, 0, toEach(d.users[user].devices, "kith.retry", struct{}{})); err != nil {

@@ -66,7 +66,7 @@ func (d *Device) limitInvitations() {
 // receiveNumbered applies the next payload. p is nil if it is invalid, and is then only acknowledged.
 func (s *SecretChat) receiveNumbered(n uint64, p *payload) {
 	if n > s.received+1 {
-		s.device.requestRetry(s.peer)
+		s.device.requestRetry(s.peer, minBackoff)
 		return
 	}
 	s.reply(*s.bound, "ack")
@@ -116,7 +116,7 @@ func (d *Device) receiveRetry(sender peerDevice) {
 		case s.isBoundTo(sender) && !s.started:
 			s.reply(sender, "accept")
 		case s.isBoundTo(sender), s.bound == nil && s.peer == sender.user:
-			s.resend = backoff{}
+			s.sentTo, s.resend = 0, backoff{}
 		}
 	}
 }
@@ -192,12 +192,13 @@ func (s *SecretChat) invite(ctx context.Context) error {
 	return nil
 }
 
-// flush sends the new payloads of the outbox, or all of them if a resend is due.
+// flush sends the new payloads of the outbox. When a resend is due, it repeats only the last one, so that it
+// does not fill the mailbox of an offline device. That device then acknowledges it, or notices a gap.
 func (s *SecretChat) flush(ctx context.Context) error {
 	d, due := s.device, s.resend.isDue(s.device.cfg.Now())
 	var events []outgoing
 	for _, e := range s.outbox {
-		if due || e.N > s.sentTo {
+		if e.N > s.sentTo || due && e.N == s.numbered {
 			events = append(events, outgoing{*s.bound, "kith.secret", e, e.notify && e.N > s.sentTo})
 		}
 	}
