@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -59,7 +61,8 @@ func (d *driver) planEncryptedMessages() {
 		return
 	}
 	t, who := d.conv, d.caller(false)
-	id := t.ref.ID
+	id, key := t.ref.ID, make([]byte, sha256.Size)
+	mac := hmac.New(sha256.New, key) // Every payload is empty.
 	switch last := t.lastMarked(""); {
 	case t.encryption.roster == 0 || d.oneIn(4):
 		for _, user := range []string{who.User, d.pick(userIDs...)} {
@@ -68,10 +71,11 @@ func (d *driver) planEncryptedMessages() {
 		}
 	case last == 0 || d.oneIn(3):
 		for range 2 {
-			encrypted := &pb.Encrypted{Ciphertext: "ciphertext", Roster: t.encryption.roster, Commitment: make([]byte, 32), Quiet: d.oneIn(3)}
+			encrypted := &pb.Encrypted{Ciphertext: "ciphertext", Roster: t.encryption.roster, Commitment: mac.Sum(nil), Quiet: d.oneIn(3)}
 			d.planOwn(who, &pb.SendRequest{ConversationId: id, Content: &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}})
 		}
 	default:
+		d.planOwn(who, &pb.VerifyCommitmentRequest{ConversationId: id, Seq: last, Key: key})
 		for _, user := range d.shuffledUsers()[d.w.rng.IntN(2):] {
 			for _, device := range devices {
 				d.planOwn(entity.UserCaller(t.ref.Tenant, user, device), &pb.AckEncryptedRequest{ConversationId: id, Address: device, Seq: last})

@@ -89,7 +89,7 @@ func eraseCiphertext(tx *entity.Tx) (more bool) {
 	old, _ := states.Get(tx)
 	from := old.GetErasedThrough()
 	delivered := deliveredThrough(tx, from)
-	if tx.Mutant(mutant.CiphertextLost) {
+	if entity.QueryMutant(tx, mutant.CiphertextLost) {
 		delivered = tx.Head().Seq
 	}
 	batch := messagesAfter(tx, from, func(e *entity.Event) bool { return e.Seq <= delivered || isOlder(tx, e, ciphertextTTL) })
