@@ -1,0 +1,1 @@
+export const invoke = async (_method: string, _args: unknown[]): Promise<unknown> => undefined;
