@@ -84,6 +84,9 @@ function App() {
       {at.at === 'chats' && at.stickers && (
         <Lazy load={() => import('./stickers/pack.tsx')} what="StickerPackLink" props={{ id: at.stickers }} quiet />
       )}
+      {at.at === 'chats' && at.scanned && (
+        <Lazy load={() => import('./encryption/links.tsx')} what="EncryptionLink" props={{ path: at.scanned }} quiet />
+      )}
       <Toast />
     </>
   );
@@ -160,7 +163,7 @@ function Chat() {
   if (at.at === 'chat' && at.room)
     return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
-  if (at.at === 'chat' && !dialog)
+  if (at.at === 'chat' && !dialog && at.conversation > 0)
     return (
       <Lazy
         key={at.conversation}

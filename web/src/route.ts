@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 
 export type Route =
-  | { at: 'chats'; stickers?: string }
+  | { at: 'chats'; stickers?: string; scanned?: string[] } // See encryption/links.tsx.
   | {
       at: 'chat';
       conversation: number;
@@ -41,6 +41,7 @@ const read = (): Route => {
   try {
     if (at === 't')
       return { at: 'tribes', path: location.hash.split('/').slice(2).filter(Boolean).map(decodeURIComponent) };
+    if (at === 'link' || at === 'safety') return { at: 'chats', scanned: [at, decodeURIComponent(a ?? ''), b ?? ''] };
     if (at === 'people' || at === 'ask') return { at, who: decodeURIComponent(a ?? '') };
   } catch {
     /* Treat a malformed URL as an unknown route. */

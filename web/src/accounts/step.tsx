@@ -26,6 +26,7 @@ const kinds = {
   password: { type: 'password', autocomplete: 'current-password', required: true },
   newPassword: { type: 'password', autocomplete: 'new-password', minLength: 8, required: true },
   text: { type: 'text', autocomplete: 'off', required: true },
+  secret: { type: 'text', autocomplete: 'off', autocapitalize: 'off', spellcheck: false, required: true },
   optional: { type: 'text', autocomplete: 'off', autocapitalize: 'off' },
 } satisfies Record<string, JSX.IntrinsicElements['input']>;
 

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { AssistantItem, Grant, GrantRequest } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
@@ -270,7 +271,7 @@ function Chats({ chosen, choose }: { chosen: number; choose: (id: number) => voi
   const sought = useSignal('');
   const words = wordsOf(sought.value);
   const shown = [...chats.value, ...tribes.value, ...archived.value].filter(
-    (d) => !isAssistant(d.peer) && !d.info?.protected && hasAll(titleOf(d), words),
+    (d) => !isAssistant(d.peer) && !d.info?.protected && !isEncrypted(d.conversation_id) && hasAll(titleOf(d), words),
   );
   return (
     <>

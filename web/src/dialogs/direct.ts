@@ -2,6 +2,7 @@
 
 import { effect } from '@preact/signals';
 import { call, type ApiError } from '../api/socket.ts';
+import { isSecret } from '../encryption/state.ts';
 import { navigate, route, toChat } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { lastError } from '../store/outbox.ts';
@@ -9,10 +10,11 @@ import { dialogs } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
 
 export const directWith = (user: string): Dialog | undefined =>
-  [...dialogs.value.values()].find((d) => d.peer === user);
+  [...dialogs.value.values()].find((d) => d.peer === user && !isSecret(d.conversation_id));
 
 /** here returns the open chat's ID. A shared group can grant permission to message its members. */
-const here = () => (route.value.at === 'chat' ? route.value.conversation : undefined);
+const here = () =>
+  route.value.at === 'chat' && !isSecret(route.value.conversation) ? route.value.conversation : undefined;
 
 /**
  * openDirect navigates to the direct chat with a user, creating it if needed. `via` is a group shared with

@@ -3,6 +3,7 @@
 import { useComputed, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { ChatFolder } from '../api/types.gen.ts';
+import { hasEncryptedChats, loadChatScreens, Lock } from '../encryption/entry.tsx';
 import { hasPosts, isMuted, isSaved, isUnread, type Dialog, type Folder } from '../store/dialog.ts';
 import { archived, chats, log, me, nameOf, person, requests } from '../store/state.ts';
 import { isMessage, type Message } from '../store/log.ts';
@@ -123,6 +124,7 @@ export function Chats() {
           ))}
         </div>
       )}
+      {hasEncryptedChats.value && !searching.value && <Lazy load={loadChatScreens} what="EncryptionPrompt" quiet />}
       {shown.length || toArchive || place === 'requests' || showsResults.value ? (
         <ul class="dialogs scroll" key={showsResults.value} {...rovingTabIndex}>
           {place === 'requests' && !showsResults.value && (
@@ -273,6 +275,7 @@ export function Row({ dialog: d }: { dialog: Dialog }) {
       <span class="two">
         <span>
           {hasPosts(d) && <Icon name="megaphone" small />}
+          <Lock dialog={d} />
           <b class="name cut" dir="auto">
             {titleOf(d)}
           </b>

@@ -1,6 +1,8 @@
 // The context menu of a chat list row.
 
 import { openMissed } from '../catchup/entry.ts';
+import { canStartSecretChat, isEncrypted, loadSecretActions } from '../encryption/entry.tsx';
+import { isSecret } from '../encryption/state.ts';
 import { canBeInFolder } from '../folders/rules.ts';
 import { loadFolderSheets } from '../folders/state.ts';
 import { isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
@@ -73,11 +75,34 @@ export function markUnread(d: Dialog, unread: boolean) {
     set(d, 'unread_mark', unread, enqueue('Dialogs.MarkUnread', { conversation_id: d.conversation_id!, unread }));
 }
 
+/** secretChatItem returns the menu item that sets a secret chat's timer, or starts a secret chat from a direct chat. */
+function secretChatItem({ conversation_id: chat = 0, peer, side }: Dialog, place: MenuPosition): MenuItem | false {
+  const back = document.activeElement as HTMLElement | null;
+  if (isSecret(chat))
+    return {
+      icon: 'hourglass',
+      name: t.selfDestruct,
+      act: async () => (await loadSecretActions()).openTimerMenu(place, chat, back),
+    };
+  return (
+    !side &&
+    canStartSecretChat(peer) && {
+      icon: 'lock',
+      name: t.startSecretChat,
+      act: async () => (await loadSecretActions()).startSecretChat(peer!),
+    }
+  );
+}
+
 export function chatMenu(event: Event, d: Dialog) {
   const conversation_id = d.conversation_id!;
   const { pinned = 0, archived = false } = d.settings ?? {};
   const pins = chats.value.filter((c) => c.settings?.pinned).length;
-  const clear = (deleteChat: boolean) => async () => (await import('./clear.tsx')).confirmClear(d, deleteChat);
+  const secret = isSecret(conversation_id);
+  const clear = (deleteChat: boolean) => async () =>
+    secret
+      ? (await loadSecretActions())[deleteChat ? 'confirmEnd' : 'confirmClearSecret'](d)
+      : (await import('./clear.tsx')).confirmClear(d, deleteChat);
   openMenu(event, t.whatToDo, [
     {
       icon: 'pin',
@@ -87,7 +112,7 @@ export function chatMenu(event: Event, d: Dialog) {
         set(d, 'pinned', place, enqueue('Dialogs.SetPinned', { conversation_id, place }));
       },
     },
-    !isSaved(d) && muteItem(d, menuPosition(event)),
+    !isSaved(d) && !secret && muteItem(d, menuPosition(event)),
     isUnread(d)
       ? {
           icon: 'read',
@@ -103,12 +128,19 @@ export function chatMenu(event: Event, d: Dialog) {
           },
         }
       : { icon: 'flag', name: t.markUnread, act: () => markUnread(d, true) },
-    canBeInFolder(d) && {
-      icon: 'folder',
-      name: t.addToFolder,
-      act: async () => (await loadFolderSheets()).showAddToFolder(d),
-    },
-    !isSaved(d) && { icon: 'clock', name: t.whatMissed, act: () => void openMissed(conversation_id) },
+    secretChatItem(d, menuPosition(event)),
+    canBeInFolder(d) &&
+      !secret && {
+        icon: 'folder',
+        name: t.addToFolder,
+        act: async () => (await loadFolderSheets()).showAddToFolder(d),
+      },
+    !isSaved(d) &&
+      !isEncrypted(conversation_id) && {
+        icon: 'clock',
+        name: t.whatMissed,
+        act: () => void openMissed(conversation_id),
+      },
     {
       icon: 'box',
       name: archived ? t.unarchive : t.toArchive,
@@ -122,7 +154,12 @@ export function chatMenu(event: Event, d: Dialog) {
     },
     !['PAGE', 'TRIBE', 'THREAD', 'ROOM'].includes(d.info?.type ?? '') &&
       d.side !== 'ASKED' && { icon: 'minus', name: t.clear, act: clear(false) },
-    (Boolean(d.peer) || isSaved(d)) && { icon: 'bin', name: t.deleteChat, bad: true, act: clear(true) },
+    (Boolean(d.peer) || isSaved(d)) && {
+      icon: 'bin',
+      name: secret ? t.endSecretChat : t.deleteChat,
+      bad: true,
+      act: clear(true),
+    },
     Boolean(d.peer) &&
       !person(d.peer!).gone &&
       !isAssistant(d.peer) && {

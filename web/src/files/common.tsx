@@ -23,7 +23,13 @@ export const decodeBase64 = (field = '') => Uint8Array.from(atob(field), (c) => 
 
 /** useBlur converts a ThumbHash to the data URL of a blurred placeholder image. */
 export const useBlur = (hash?: string) =>
-  useMemo(() => (hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined), [hash]);
+  useMemo(() => {
+    try {
+      return hash ? thumbHashToDataURL(decodeBase64(hash)) : undefined;
+    } catch {
+      return undefined; // In an encrypted chat, the hash comes from the sender and can be invalid.
+    }
+  }, [hash]);
 
 /** useObjectUrl returns an object URL for a blob and revokes it on cleanup. */
 export function useObjectUrl(blob?: Blob): string | undefined {
@@ -81,6 +87,7 @@ export const errorIcons: Record<FileError, IconName> = {
   failed: 'retry',
   unplayable: 'warn',
   foreign: 'warn',
+  damaged: 'warn',
 };
 
 export const FileErrorLabel = ({ trouble }: { trouble: FileError }) => (

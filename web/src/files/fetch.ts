@@ -6,23 +6,26 @@ import { httpCall, refreshToken, canRefreshToken } from '../api/http.ts';
 import { connected, ApiError } from '../api/socket.ts';
 import { session } from '../api/session.ts';
 import type { FilePlace } from '../api/types.gen.ts';
+import { engine } from '../encryption/state.ts';
 import { hides } from '../store/log.ts';
 import { onEvent } from '../store/sync.ts';
+import { encryptedPrefix, isEncryptedFile, maxEncryptedBytes } from './content.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
 /** FileError is the reason that a file cannot be shown. */
-export type FileError = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign';
+export type FileError = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign' | 'damaged';
 
 const troubles: Record<string, FileError> = {
   conflict: 'checking',
   expired: 'deleted',
   not_found: 'deleted',
   denied: 'refused',
+  damaged: 'damaged',
 };
 export const toFileError = (error: unknown): FileError => troubles[(error as ApiError).code] ?? 'failed';
 
 /** isFinal reports whether an error is permanent. */
-export const isFinal = (trouble?: FileError) => trouble === 'deleted' || trouble === 'refused' || trouble === 'foreign';
+export const isFinal = (trouble?: FileError) => ['deleted', 'refused', 'foreign', 'damaged'].includes(trouble!);
 
 /** retryDelay returns the exponential backoff delay in ms. */
 export const retryDelay = (failures: number) => Math.min(500 * 2 ** failures, 15_000);
@@ -53,8 +56,11 @@ async function ask(
   const query = new URLSearchParams(
     Object.entries({ ...place, size }).flatMap(([name, value]) => (value ? [[name, String(value)]] : [])),
   );
+  const path = isEncryptedFile(ref)
+    ? `encrypted-files/${encodeURIComponent(ref!.slice(encryptedPrefix.length))}` // The server must not learn the chat.
+    : `files/${encodeURIComponent(ref!)}?${query}`;
   const get = (token?: string) =>
-    fetch(`/v1/files/${encodeURIComponent(ref!)}?${query}`, {
+    fetch(`/v1/${path}`, {
       method,
       headers: { Authorization: `Bearer ${token}` },
       cache: 'no-store',
@@ -83,8 +89,24 @@ async function requireThere(place: FilePlace, size: Size, signal: AbortSignal) {
 export async function fetchFile(place: FilePlace, size: Size, signal?: AbortSignal): Promise<Blob> {
   const answer = await ask('GET', place, size, signal);
   if (!answer.ok) throw new ApiError(((await answer.json()) as { code: string }).code, '');
-  return answer.blob();
+  return isEncryptedFile(place.ref) ? decrypt(place.ref!, answer) : answer.blob();
 }
+
+/** Padding and encryption add at most this fraction to a large file. */
+const maxOverhead = 0.05;
+
+async function decrypt(ref: string, answer: Response): Promise<Blob> {
+  const [secret, { decryptFile }] = await Promise.all([engine.fileKey(ref), import('../encryption/files.ts')]);
+  if (!secret || Number(answer.headers.get('Content-Length')) > maxEncryptedBytes * (1 + maxOverhead)) {
+    void answer.body?.cancel();
+    throw new ApiError('damaged', '');
+  }
+  return decryptFile(await answer.blob(), secret).catch(() => Promise.reject(new ApiError('damaged', '')));
+}
+
+/** loadFile returns a whole file from the cache, and downloads it first if necessary. */
+export const loadFile = async (place: FilePlace, signal?: AbortSignal) =>
+  find(place, '') ?? cacheFile(place, '', await fetchFile(place, '', signal));
 
 let renewing: Promise<string> | undefined;
 
@@ -99,14 +121,28 @@ export const signedUrl = async (file: FilePlace) => (await httpCall('Files.Link'
 
 /** download saves a file through the browser's download manager. `name` is the fallback file name. */
 export async function download(file: FilePlace, name = '') {
-  Object.assign(document.createElement('a'), { href: `${await signedUrl(file)}&download`, download: name }).click();
+  saveUrl(isEncryptedFile(file.ref) ? (await loadFile(file)).url : `${await signedUrl(file)}&download`, name);
 }
+
+/** How long the browser has to start saving a blob, in ms. */
+const saveTimeout = 60_000;
+
+export function saveBlob(blob: Blob, name: string) {
+  const url = URL.createObjectURL(blob);
+  saveUrl(url, name);
+  setTimeout(() => URL.revokeObjectURL(url), saveTimeout);
+}
+
+const saveUrl = (href: string, download: string) =>
+  Object.assign(document.createElement('a'), { href, download }).click();
 
 /**
  * useFile fetches a file when `size` is set, and retries transient errors. It revalidates cached
  * attachments, because the server sends no event when a file is deleted.
  */
-export function useFile(place: FilePlace | undefined, size: Size | undefined) {
+export function useFile(place: FilePlace | undefined, wanted: Size | undefined) {
+  const encrypted = isEncryptedFile(place?.ref);
+  const size = encrypted && wanted ? '' : wanted; // An encrypted file has no thumbnails.
   const key = JSON.stringify(place);
   const got = useSignal<{ key: string; entry?: Entry; trouble?: FileError } | undefined>(undefined);
   const tries = useSignal(0);
@@ -120,7 +156,7 @@ export function useFile(place: FilePlace | undefined, size: Size | undefined) {
     (there ? Promise.resolve(there) : fetchFile(place, size, stop.signal).then((blob) => cacheFile(place, size, blob)))
       .then(async (entry) => {
         got.value = { key, entry };
-        if (there && place.seq && connected.value) await requireThere(place, size, stop.signal);
+        if (there && place.seq && !encrypted && connected.value) await requireThere(place, size, stop.signal);
       })
       .catch((error) => {
         if (stop.signal.aborted) return;

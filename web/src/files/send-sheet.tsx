@@ -3,12 +3,14 @@
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
 import { setDraft, draftIn } from '../messages/drafts.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { formatBytes, t } from '../i18n/index.ts';
+import { maxEncryptedBytes } from './content.ts';
 import { FileRow } from './document.tsx';
 import { openFilePicker } from './picker.ts';
 import { inspectFile, looksLikeMedia, type PickedFile } from './inspect.ts';
@@ -25,17 +27,19 @@ const [mostFiles, longestCaption] = [50, 1024];
 /** The files in the open sheet. `kind` is undefined until a file has been inspected. */
 const offered = signal<readonly (PickedFile | { file: File; kind?: undefined })[]>([]);
 const leftOut = signal(false);
-/** The server's maximum file size in bytes, or Infinity until it is known. */
+/** The maximum file size in bytes. It is too high until the server's limit is known. */
 const largest = signal(Infinity);
 
 /** openSendSheet adds files to the send sheet, opening it if needed. */
 export async function openSendSheet(dialog: Dialog, files: File[], documents: boolean) {
   if (!document.querySelector('.offered')) {
+    const limit = isEncrypted(dialog.conversation_id) ? maxEncryptedBytes : Infinity;
     offered.value = [];
+    largest.value = limit;
     openSheet(() => <SendSheet dialog={dialog} asDocuments={documents} />);
     call('Files.List', { limit: 1 }).then(
       (r) => {
-        largest.value = r.max_file_bytes || Infinity;
+        largest.value = Math.min(limit, r.max_file_bytes || Infinity);
       },
       () => {},
     ); // If this fails, the server still rejects oversized uploads.
@@ -67,11 +71,12 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
   const tiles = all.filter((f) => !documents.value && (f.kind ? f.kind !== 'document' : looksLikeMedia(f.file)));
   const photos =
     tiles.length === all.length && all.every((f) => f.kind === 'image' || f.file.type.startsWith('image/'));
-  const mayOnce = photos && all.length === 1 && Boolean(d.peer || (d.info?.type === 'GROUP' && !d.info.large));
+  const encrypted = isEncrypted(conversation);
+  const mayOnce =
+    photos && !encrypted && all.length === 1 && Boolean(d.peer || (d.info?.type === 'GROUP' && !d.info.large));
   const mayShow = once.value || all.some((f) => f.kind !== 'document');
-  const mayBeOriginal = all.some(
-    (f) => !tiles.includes(f) && (looksLikeMedia(f.file) || f.file.type.startsWith('audio/')),
-  );
+  const mayBeOriginal =
+    !encrypted && all.some((f) => !tiles.includes(f) && (looksLikeMedia(f.file) || f.file.type.startsWith('audio/')));
   const notOnce = once.value && !mayOnce; // Block sending instead of silently turning off view once.
   useEffect(() => {
     if (!offered.value.length) closeSheet();
@@ -172,6 +177,9 @@ function SendSheet({ dialog: d, asDocuments }: { dialog: Dialog; asDocuments: bo
               />
             )}
           </ul>
+        )}
+        {encrypted && all.some((f) => documents.value || (f.kind && f.kind !== 'image')) && (
+          <p class="small soft">{strings.metadataKept}</p>
         )}
         {notOnce && (
           <p class="small wrong" role="alert">

@@ -1,9 +1,11 @@
 // Queues files in the outbox and cancels queued uploads.
 
 import { signal } from '@preact/signals';
+import { httpCall } from '../api/http.ts';
 import type { Method, Request } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { AlbumItem, Content } from '../api/types.gen.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
 import { load, save } from '../store/persist.ts';
@@ -11,7 +13,7 @@ import { lastSeq } from '../store/log.ts';
 import { discard, outbox, enqueue, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { log } from '../store/state.ts';
 import { t } from '../i18n/index.ts';
-import { captionOf, itemsOf, withCaption } from './content.ts';
+import { captionOf, encryptedPrefix, itemsOf, withCaption } from './content.ts';
 import { splitIntoAlbums, type PickedFile } from './inspect.ts';
 import { strings } from './strings.ts';
 
@@ -76,7 +78,12 @@ export function enqueueWithFiles<M extends Method>(
     return { ref, bytes: blob.size };
   });
   void save(`blobs:${id}`, blobs);
-  const reply = enqueue(method, request, { ...more, id, parts });
+  const encrypt = method === 'Messages.Send' && isEncrypted((request as Request<'Messages.Send'>).conversation_id);
+  const reply = enqueue(method, request, {
+    ...more,
+    id,
+    parts: encrypt ? parts.map((p) => ({ ...p, encrypt })) : parts,
+  });
   here.set(id, blobs);
   return reply;
 }
@@ -188,5 +195,12 @@ export async function cancel(id: string) {
   const { parts = [], refused } = stored ?? outbox.value.find((s) => s.id === id) ?? {};
   if (!refused && parts.every((p) => p.done)) return; // Too late: the message may already be sent.
   discard(id);
-  for (const { ref } of parts) if (ref) void enqueue('Files.Delete', { ref });
+  for (const { ref, secret } of parts) {
+    if (ref && secret)
+      httpCall('EncryptedFiles.Delete', {
+        id: ref.slice(encryptedPrefix.length),
+        delete_token: secret.delete_token,
+      }).catch(() => {}); // It also expires by itself.
+    else if (ref) void enqueue('Files.Delete', { ref });
+  }
 }

@@ -2,6 +2,7 @@
 
 import { call } from '../api/socket.ts';
 import type { AlbumItem } from '../api/types.gen.ts';
+import type { LocalMessage } from '../encryption/engine/api.ts';
 import type { Message } from '../store/log.ts';
 import { dialog } from '../store/state.ts';
 import { itemsOf } from './content.ts';
@@ -12,6 +13,9 @@ export interface Slide {
   item: AlbumItem;
 }
 
+/** isCovered reports whether a message's photos and videos are hidden until the user starts their timer. */
+export const isCovered = (message?: Message) => Boolean((message?.body as LocalMessage | undefined)?.covered);
+
 export const slidesOf = (message: Message): Slide[] =>
   itemsOf(message.body.content)
     .map((item, index) => ({ message, index, item }))
@@ -19,7 +23,13 @@ export const slidesOf = (message: Message): Slide[] =>
 
 async function page(conversation_id: number, before: number) {
   const reply = await call('Files.Shared', { conversation_id, before });
-  return { slides: ((reply.events as Message[]) ?? []).toReversed().flatMap(slidesOf), before: reply.before ?? 0 };
+  return {
+    slides: ((reply.events as Message[]) ?? [])
+      .filter((m) => !isCovered(m))
+      .toReversed()
+      .flatMap(slidesOf),
+    before: reply.before ?? 0,
+  };
 }
 
 /** earlier returns the nearest slides before `seq`, or an empty array if there are none. */

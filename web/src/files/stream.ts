@@ -2,7 +2,9 @@
 // fetches a new URL and resumes at the same position.
 
 import type { FilePlace } from '../api/types.gen.ts';
-import { isFinal, signedUrl, retryDelay, toFileError, type FileError } from './fetch.ts';
+import type { Entry } from './cache.ts';
+import { isEncryptedFile } from './content.ts';
+import { isFinal, loadFile, signedUrl, retryDelay, toFileError, type FileError } from './fetch.ts';
 
 /** Reload a buffering file after this many ms without data. */
 const stalled = 5000;
@@ -11,6 +13,7 @@ const hopeless = 3;
 
 /** play starts playback with automatic recovery, and returns a function that stops it. */
 export function play(media: HTMLMediaElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
+  if (isEncryptedFile(place.ref)) return playDecrypted(media, place, tell);
   const stop = new AbortController();
   const on = (types: string, act: () => void) => {
     for (const type of types.split(' ')) media.addEventListener(type, act, { signal: stop.signal });
@@ -67,5 +70,35 @@ export function play(media: HTMLMediaElement, place: FilePlace, tell: (why?: Fil
     stop.abort();
     clearTimeout(timer);
     unload();
+  };
+}
+
+/** playDecrypted is like play for an encrypted file, which must be downloaded and checked in full first. */
+function playDecrypted(media: HTMLMediaElement, place: FilePlace, tell: (why?: FileError) => void): () => void {
+  const stop = new AbortController();
+  let entry: Entry | undefined;
+  let [failures, timer] = [0, 0];
+  async function load() {
+    try {
+      const loaded = await loadFile(place, stop.signal);
+      if (stop.signal.aborted) return;
+      entry = loaded;
+      entry.users++;
+      Object.assign(media, { src: entry.url, autoplay: true });
+      tell();
+    } catch (error) {
+      if (stop.signal.aborted) return;
+      tell(toFileError(error));
+      if (!isFinal(toFileError(error))) timer = self.setTimeout(load, retryDelay(failures++));
+    }
+  }
+  media.addEventListener('error', () => tell('unplayable'), { signal: stop.signal });
+  void load();
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+    if (entry) entry.users--;
+    media.removeAttribute('src');
+    media.load();
   };
 }

@@ -3,12 +3,14 @@
 
 import { effect } from '@preact/signals';
 import { Upload, type DetailedError } from 'tus-js-client';
-import { canRefreshToken } from '../api/http.ts';
+import { canRefreshToken, httpCall } from '../api/http.ts';
 import { call, connected, toApiError, ApiError } from '../api/socket.ts';
 import { session } from '../api/session.ts';
+import { engine } from '../encryption/state.ts';
 import { load } from '../store/persist.ts';
 import { flush, outbox, markFailed, replace, uploading, type PendingFile, type OutboxItem } from '../store/outbox.ts';
 import { cacheFile } from './cache.ts';
+import { encryptedPrefix, isEncryptedFile } from './content.ts';
 import { convertImage, hasServerFormat } from './convert.ts';
 import { freshToken, retryDelay } from './fetch.ts';
 import { blobsOf, blobToUpload, reportProgress, saveConverted } from './send.ts';
@@ -53,7 +55,7 @@ async function uploadParts(id: string) {
     const before = s.parts!.slice(0, i).reduce((sum, p) => sum + p.bytes, 0);
     try {
       const blob = await readable(await blobToUpload(s, i));
-      await step(s, i, blob, givenUp.signal, (sent, acknowledged) => {
+      await (s.parts![i]!.encrypt ? encryptedStep : step)(s, i, blob, givenUp.signal, (sent, acknowledged) => {
         if (acknowledged) failures = 0;
         reportProgress(id, { bytes: before + sent });
       });
@@ -106,6 +108,31 @@ async function step(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, m
   change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
 }
 
+/** encryptedStep is like step, for an encrypted chat. The server learns only the size of the ciphertext. */
+async function encryptedStep(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, moved: ProgressCallback) {
+  const { as, ref, secret, bytes } = s.parts![i]!;
+  if (!secret) return encryptInOutbox(s, i, blob);
+  if (!ref) {
+    const { id, delete_token } = await httpCall('EncryptedFiles.Begin', { bytes });
+    return change(s, i, { ref: encryptedPrefix + id, secret: { ...secret, delete_token } });
+  }
+  await transfer(ref, blob, signal, moved);
+  await engine.registerFile(ref, secret);
+  change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
+}
+
+/** encryptInOutbox stores the ciphertext of part i, so that a resumed upload sends the same bytes. */
+async function encryptInOutbox(s: OutboxItem, i: number, picked: Blob) {
+  const part = s.parts![i]!;
+  const { encryptPart } = await import('./encrypted.ts').catch(() => Promise.reject(new ApiError('lost', '')));
+  const { encrypted, secret, fields } = await encryptPart(picked, part);
+  await saveConverted(s, i, encrypted);
+  const request = JSON.parse(JSON.stringify(s.request), (_, value) =>
+    value?.media?.ref === part.as ? { ...value, ...fields, media: { ...fields.media, ref: part.as } } : value,
+  );
+  change({ ...s, request }, i, { secret, bytes: encrypted.size, conversions: 1 });
+}
+
 /** convertPart replaces an image with a copy that the server should accept. It returns false if it cannot. */
 async function convertPart(s: OutboxItem, i: number): Promise<boolean> {
   const { mode, name, conversions = 0, round = 0 } = s.parts![i]!;
@@ -144,7 +171,7 @@ function transfer(ref: string, blob: Blob, signal: AbortSignal, moved: ProgressC
       timer = self.setTimeout(end, stalled);
     };
     const upload = new Upload(blob, {
-      uploadUrl: `${location.origin}/v1/uploads/${ref}`,
+      uploadUrl: `${location.origin}/v1/${isEncryptedFile(ref) ? `encrypted-uploads/${ref.slice(encryptedPrefix.length)}` : `uploads/${ref}`}`,
       chunkSize,
       retryDelays: null,
       storeFingerprintForResuming: false,

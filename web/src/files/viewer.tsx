@@ -7,6 +7,7 @@ import { connected, type ApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { FilePlace } from '../api/types.gen.ts';
 import { authorOf } from '../dialogs/list.tsx';
+import type { LocalMessage } from '../encryption/engine/api.ts';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { closeSheet, showModal, openSheet } from '../ui/sheet.tsx';
 import { navigate, toChat } from '../route.ts';
@@ -67,7 +68,15 @@ function fileName({ message: { at }, index, item }: Slide): string {
     .replace('T', ' ')
     .replaceAll(':', '-');
   const type = (item.image ?? item.video)?.media?.mime?.split('/')[1] ?? '';
-  return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${{ jpeg: 'jpg', quicktime: 'mov' }[type] ?? type}`;
+  // In an encrypted chat, the type comes from the sender, who must not be able to choose any extension.
+  const extension = /^(png|gif|webp|webm)$/.test(type)
+    ? type
+    : type === 'quicktime'
+      ? 'mov'
+      : item.video
+        ? 'mp4'
+        : 'jpg';
+  return `${item.video ? t.video : t.photo} ${time}${index ? ` ${index + 1}` : ''}.${extension}`;
 }
 
 /** useSlides tracks the current slide and prefetches its neighbors. */
@@ -159,7 +168,7 @@ function Viewer({
   const { message, item } = shown.value;
   const place = placeOf(conversation, shown.value);
   const d = dialog(conversation);
-  const saves = !once && !d?.info?.protected;
+  const saves = !once && !d?.info?.protected && !(message.body as LocalMessage).ttl_seconds;
   const keys = (e: KeyboardEvent) => {
     const act = {
       ArrowLeft: () => side(-1),

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals';
 import type { ChatFolder, FolderRules } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
+import { isSecret } from '../encryption/state.ts';
 import { t } from '../i18n/all.ts';
 import { ChatChecklist } from '../messages/forward-sheet.tsx';
 import { enqueue } from '../store/outbox.ts';
@@ -26,7 +27,7 @@ export function FolderEditor({ folder, done }: { folder: ChatFolder; done: () =>
   const picking = useSignal<ChatList | undefined>(undefined);
   const { run, notice } = useFolderCommand();
   const { chat_types = [], included_ids = [] } = rules.value;
-  const all = [...chats.value, ...archived.value];
+  const all = [...chats.value, ...archived.value].filter((d) => !isSecret(d.conversation_id)); // The server stores folders.
   const change = (fields: FolderRules) => {
     rules.value = { ...rules.value, ...fields };
   };

@@ -2,6 +2,8 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
+import { isEncrypted } from '../encryption/entry.tsx';
+import { isSecret } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, Rows } from '../ui/rows.tsx';
@@ -74,11 +76,18 @@ function Person({ dialog: d, peer }: { dialog: Dialog; peer: string }) {
       </aside>
       <div class="sheet">
         <Rows>
+          <Encryption dialog={d} />
           <Files dialog={d} />
-          <MuteSettings dialog={d} />
-          <AutoDelete dialog={d} />
-          <Modes dialog={d} />
-          {!person(peer).gone && <PersonActions id={peer} />}
+          {isSecret(d.conversation_id) ? (
+            <Lazy load={encryptionRows} what="SecretChatRows" props={{ dialog: d }} quiet />
+          ) : (
+            <>
+              <MuteSettings dialog={d} />
+              <AutoDelete dialog={d} />
+              <Modes dialog={d} />
+              {!person(peer).gone && <PersonActions id={peer} />}
+            </>
+          )}
         </Rows>
         <CommonGroups user={peer} />
       </div>
@@ -129,6 +138,7 @@ function Group({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const group = useGroup(conversation);
   const joinable = group.value?.join_rule === 'OPEN';
+  const encrypted = isEncrypted(conversation);
   useOnlineCount(d);
   return (
     <>
@@ -147,15 +157,16 @@ function Group({ dialog: d }: { dialog: Dialog }) {
       </aside>
       <div class="sheet">
         <Rows>
+          <Encryption dialog={d} />
           <Files dialog={d} />
           <MuteSettings dialog={d} />
           <AutoDelete dialog={d} />
           <Modes dialog={d} />
-          {group.value && <PublicLink group={group.value} />}
+          {group.value && !encrypted && <PublicLink group={group.value} />}
           {!group.value?.username && (joinable || group.value?.join_rule === 'BY_REQUEST') && (
             <Link conversation={conversation} />
           )}
-          {group.value && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
+          {group.value && !encrypted && (joinable || (isAdmin(d) && nearbyEnabled.value)) && (
             <Lazy
               load={() => import('../nearby/group-place.tsx')}
               what="GroupPlace"
@@ -170,6 +181,11 @@ function Group({ dialog: d }: { dialog: Dialog }) {
     </>
   );
 }
+
+const encryptionRows = () => import('../encryption/details.tsx');
+
+const Encryption = ({ dialog }: { dialog: Dialog }) =>
+  isEncrypted(dialog.conversation_id) && <Lazy load={encryptionRows} what="EncryptionNote" props={{ dialog }} quiet />;
 
 /**
  * Files links to the chat's shared files. It is hidden for pending message requests, so that a stranger's

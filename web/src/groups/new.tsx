@@ -3,6 +3,7 @@
 import { useSignal, type Signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import { openDirect, openSoon } from '../dialogs/direct.ts';
+import { deviceState } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Switch } from '../ui/rows.tsx';
 import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
@@ -100,6 +101,10 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
   const name = useSignal('');
   const channel = useSignal(false);
   const open = useSignal(false);
+  const wantsEncryption = useSignal(false);
+  const canEncrypt = !channel.value && deviceState.value !== 'unavailable';
+  const encrypted = wantsEncryption.value && !channel.value;
+  const joinable = open.value && !encrypted;
   const busy = useSignal(false);
   const refused = useSignal('');
   const photo = usePhotoField();
@@ -111,11 +116,11 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
       const made = { name: name.value.trim() };
       const { conversation_id = 0 } = channel.value
         ? await enqueue('Channels.Create', { ...made, public: open.value })
-        : await enqueue('Groups.Create', { ...made, join_rule: open.value ? 'OPEN' : 'INVITED' });
+        : await enqueue('Groups.Create', { ...made, encrypted, join_rule: joinable ? 'OPEN' : 'INVITED' });
       photo.save(conversation_id);
       closeSheet();
       navigate(toChat(conversation_id));
-      if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), open.value);
+      if (chosen.length) showInviteResult(conversation_id, await invite(conversation_id, chosen), joinable);
     } catch (no) {
       refused.value = (no as ApiError).message;
       busy.value = false;
@@ -155,14 +160,26 @@ function Name({ chosen, back }: { chosen: readonly string[]; back: () => void })
           />
         </label>
         <ul class="rows">
-          <Switch
-            name={t.openToAll}
-            hint={channel.value ? t.openChannelSays : t.openToAllSays}
-            on={open.value}
-            set={(on) => {
-              open.value = on;
-            }}
-          />
+          {(canEncrypt || encrypted) && (
+            <Switch
+              name={t.encryptGroup}
+              hint={t.encryptGroupSays}
+              on={encrypted}
+              set={(on) => {
+                wantsEncryption.value = on;
+              }}
+            />
+          )}
+          {!encrypted && (
+            <Switch
+              name={t.openToAll}
+              hint={channel.value ? t.openChannelSays : t.openToAllSays}
+              on={open.value}
+              set={(on) => {
+                open.value = on;
+              }}
+            />
+          )}
         </ul>
         <p class="small wrong" role="alert">
           {refused.value}

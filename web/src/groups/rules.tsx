@@ -101,7 +101,7 @@ export function Rules({ dialog: d, group }: { dialog: Dialog; group: Signal<GetG
                 set={(on) => change({ join_rule: on ? 'BY_REQUEST' : now.username ? 'OPEN' : 'INVITED' })}
               />
             )}
-            {!now.username && (
+            {!now.username && !now.encrypted && (
               <Switch
                 name={t.oldMessages}
                 hint={t.oldMessagesSays}

@@ -4,6 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected, ApiError } from '../api/socket.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';
@@ -102,7 +103,7 @@ export function ShareLocation({ dialog: d }: { dialog: Dialog }) {
             </button>
           </li>
         </Rows>
-        {most > 0 && (d.peer || d.info?.type === 'GROUP') && (
+        {most > 0 && !isEncrypted(conversation_id) && (d.peer || d.info?.type === 'GROUP') && (
           <Rows>
             <li>
               <button class="wide" onClick={share}>

@@ -1,5 +1,6 @@
 // The message context menu and its permission checks.
 
+import { isEncrypted } from '../encryption/entry.tsx';
 import { isSaved, moderates, rank, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
@@ -30,7 +31,7 @@ type Permission = 'send' | 'invite' | 'change_info' | 'pin';
 
 /** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
-  if (d.visitor) return false;
+  if (d.visitor || (act === 'pin' && isEncrypted(d.conversation_id))) return false;
   if (d.peer) return d.side !== 'CLOSED';
   if (d.info?.custom_rights)
     return Boolean(d.info.custom_rights.rights?.includes(act.toUpperCase() as Uppercase<Permission>));
@@ -47,12 +48,15 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
   const text = message.body.content?.text?.text ?? captionOf(message.body.content);
   const pinned = isPinned(conversation, seq);
   const kept = d.info?.protected;
+  const encrypted = isEncrypted(conversation);
   const items: (MenuItem | false | undefined)[] = [
     may(d, 'send') && { icon: 'reply', name: t.reply, act: () => replyTo(conversation, message) },
     text && !kept && { icon: 'copy', name: t.copy, act: () => void navigator.clipboard.writeText(text) },
     !kept &&
+      !encrypted &&
       forwardable(message) && { icon: 'forward', name: t.forward, act: () => void openForward(conversation, [seq]) },
     !kept &&
+      !encrypted &&
       !isSaved(d) &&
       forwardable(message) && {
         icon: 'bookmark',
@@ -85,7 +89,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
       name: pinned ? t.unpin : t.pin,
       act: () => setPinned(conversation, message, !pinned),
     },
-    { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
+    !encrypted && { icon: 'bell', name: t.remindMe, act: () => void openRemind(conversation, seq, text, message.at) },
     closable(d, message) && {
       icon: 'poll',
       name: t.closePoll,

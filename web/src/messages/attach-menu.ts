@@ -1,6 +1,7 @@
 // The composer's attachment menu.
 
 import { h } from 'preact';
+import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { pickFiles } from '../files/picker.ts';
 import { pickSticker } from '../stickers/entry.tsx';
@@ -14,7 +15,7 @@ export function attachMenu(event: Event, dialog: Dialog) {
     { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     { icon: 'sticker', name: t.sticker, act: () => void pickSticker(at, dialog.conversation_id!) },
-    {
+    !isEncrypted(dialog.conversation_id) && {
       icon: 'poll',
       name: t.poll,
       async act() {

@@ -1,6 +1,8 @@
 // Renders a message bubble.
 
 import { connected as online } from '../api/socket.ts';
+import type { LocalMessage } from '../encryption/engine/api.ts';
+import { loadChatScreens } from '../encryption/entry.tsx';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { find } from '../store/log.ts';
@@ -53,6 +55,14 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
       </div>
     );
   }
+  const { status, ttl_seconds } = body as LocalMessage;
+  if (status)
+    return (
+      <div class="bubble gone" data-seq={message.seq} tabIndex={-1} data-item>
+        <span class="sr">{`${by}, ${formatTime(message.at)}: `}</span>
+        <Lazy load={loadChatScreens} what="Undecrypted" props={{ status }} quiet />
+      </div>
+    );
   const trusted = d.side !== 'ASKED'; // Don't load media until the message request is accepted.
   const imageUrl = trusted ? bundledImageOf(body) : undefined;
   const frame = trusted && refOf(body.content)?.startsWith('kith-') ? frameOf(body.content) : undefined;
@@ -154,7 +164,7 @@ export function Bubble({ dialog: d, message, named, read }: BubbleProps) {
           </>
         )}
         {hasPosts(d) && <Views conversation={conversation} seq={message.seq} />}
-        {body.auto_delete_seconds && (
+        {Boolean(body.auto_delete_seconds || ttl_seconds) && (
           <>
             <Icon name="hourglass" small />
             <span class="sr">{t.deletesItself}</span>

@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Content } from '../api/types.gen.ts';
 import { call } from '../api/socket.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { isAssistant, isSaved, type Dialog } from '../store/dialog.ts';
 import { perConversation } from '../store/per-conversation.ts';
 import { applyEvent, find, isMessage, lastSeq, type Message } from '../store/log.ts';
@@ -123,7 +124,8 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
   const dragged = useFileDrop(d, !asks);
   const written = begunIn(conversation);
   const { text, answers, edits } = written;
-  const preview = useDraftPreview(conversation, asks ? [] : draftLinks(written), edits);
+  const encrypted = isEncrypted(conversation); // Fetching a preview would reveal the link to the server.
+  const preview = useDraftPreview(conversation, asks || encrypted ? [] : draftLinks(written), edits);
   useLayoutEffect(() => {
     grow(field.current!);
     if (caret.current !== undefined) field.current!.setSelectionRange(caret.current, caret.current);
@@ -265,7 +267,7 @@ export function Composer({ dialog: d, asks }: { dialog: Dialog; asks?: Assistant
             disabled={!ready}
             aria-disabled={Boolean(wait)} // The menu still works, for scheduling.
             onContextMenu={(e) => {
-              if (!edits) sendMenu(e, submit);
+              if (!edits) sendMenu(e, submit, !encrypted);
             }}
           >
             <Icon name={edits ? 'check' : 'send'} />

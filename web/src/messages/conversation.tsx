@@ -2,6 +2,8 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
+import { isEncrypted, loadChatScreens, Lock } from '../encryption/entry.tsx';
+import { chatStates, deviceState } from '../encryption/state.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -32,6 +34,9 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const chosen = selectedIn(conversation);
   const seconds = useAutoDelete(conversation).value;
   const placed = useOnMap(d);
+  const encrypted = isEncrypted(conversation);
+  const { timer, block } = chatStates.value.get(conversation) ?? {};
+  const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || block?.reason === 'closed');
   useOnlineCount(d);
   useEffect(() => markUnread(d, false), []);
   return (
@@ -44,6 +49,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <ChatAvatar dialog={d} size={38} />
           <span class="grow">
             <h1 class="who">
+              <Lock dialog={d} />
               <span class="cut" dir="auto">
                 {title}
               </span>
@@ -59,7 +65,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           <Icon name="more" />
         </button>
       </header>
-      <PinnedBar conversation={conversation} />
+      {!encrypted && <PinnedBar conversation={conversation} />}
       {d.info?.username && (
         <p class="kept small soft" role="status">
           <Icon name="globe" small />
@@ -92,6 +98,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           {t.deletesAfter(formatDuration(seconds))}
         </p>
       ) : null}
+      {timer ? <Lazy load={loadChatScreens} what="SecretTimerNotice" props={{ seconds: timer }} quiet /> : null}
       {isRequested(d) && isTranslatable(d) && (
         <Lazy load={loadTranslationView} what="TranslationBanner" props={{ conversation }} quiet />
       )}
@@ -101,9 +108,12 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       {!d.side && d.state?.request_pending && (
         <Lazy load={side} what="SentRequestNotice" props={{ left: d.state.request_messages_left ?? 0 }} quiet />
       )}
+      {encrypted && d.side !== 'CLOSED' && (
+        <Lazy load={loadChatScreens} what="SendingNotice" props={{ dialog: d }} quiet />
+      )}
       {chosen ? (
         <Lazy load={() => import('./selection-bar.tsx')} what="SelectionBar" props={{ dialog: d, messages: chosen }} />
-      ) : d.side === 'CLOSED' ? null : d.peer && person(d.peer).gone ? (
+      ) : d.side === 'CLOSED' || unusable ? null : d.peer && person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />
@@ -152,7 +162,7 @@ function TypingIndicator({ dialog: d }: { dialog: Dialog }) {
           {t.areTyping(names)}
         </>
       )}
-      <ScheduledButton conversation={d.conversation_id!} />
+      {!isEncrypted(d.conversation_id) && <ScheduledButton conversation={d.conversation_id!} />}
     </p>
   );
 }

@@ -1,6 +1,7 @@
 // The sheet for forwarding messages to one or more chats.
 
 import { useSignal } from '@preact/signals';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { isSaved, type Dialog } from '../store/dialog.ts';
 import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
@@ -36,7 +37,9 @@ export function ChatPicker({
   action: string;
   done: (ids: readonly number[]) => void;
 }) {
-  const others = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && !isSaved(d));
+  const others = [...chats.value, ...archived.value].filter(
+    (d) => may(d, 'send') && !isSaved(d) && !isEncrypted(d.conversation_id),
+  );
   const saved = savedDialog();
   const picked = (ids: readonly number[]) => {
     closeSheet();

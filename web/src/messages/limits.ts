@@ -3,6 +3,7 @@
 
 import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '../api/types.gen.ts';
+import { isSecret } from '../encryption/state.ts';
 import { isSaved, moderates, type Dialog } from '../store/dialog.ts';
 import { load, save } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
@@ -46,6 +47,7 @@ export const stillEditable = (sentAt: number) => within(sentAt, limits.edit_ms);
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
   if (isSaved(d)) return false;
+  if (isSecret(d.conversation_id)) return true;
   if (d.peer)
     return (
       d.side !== 'ASKED' &&

@@ -4,6 +4,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '../api/types.gen.ts';
+import { isEncrypted, loadChatScreens } from '../encryption/entry.tsx';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
@@ -81,7 +82,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
           {t.newMessages(fresh!.count)}
         </li>,
       );
-    if (i === line && fresh!.count >= many) {
+    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id)) {
       out.push(
         <li class="sum" key="sum">
           <button
@@ -137,6 +138,16 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       </li>,
     );
   }
+  if (isEncrypted(d.conversation_id) && !rows.length && !unsent.length && !dialog.state?.last)
+    out.unshift(
+      <Lazy
+        key="intro"
+        load={loadChatScreens}
+        what="EncryptedIntro"
+        props={{ conversation: d.conversation_id! }}
+        quiet
+      />,
+    );
   if (isGroupOrChannel(d) && !d.visitor && !rows.length && !unsent.length && !dialog.state?.last)
     out.push(
       <Lazy

@@ -46,7 +46,7 @@ export function fullPreviewText(message: MessageSent | undefined): string {
   if (c.location) return truncate(c.location.name) || t.location;
   if (c.live) return t.liveLocation;
   if (c.contact) return truncate(c.contact.name) || t.contact;
-  return t.newer;
+  return c.encrypted ? t.encryptedMessage : t.newer;
 }
 
 /** pollOf returns a poll's question, or undefined if the message is not a poll. */

@@ -44,8 +44,8 @@ export const sendLater = (conversation: number, message: ScheduledMessage) =>
 export type Submit = (at?: number, silent?: boolean) => void;
 
 /** sendMenu opens the Send button's menu, for sending silently or later. */
-export function sendMenu(event: Event, submit: Submit) {
+export function sendMenu(event: Event, submit: Submit, canSchedule: boolean) {
   event.preventDefault();
   const place = menuPosition(event);
-  void import('./scheduled.tsx').then((m) => m.openSendMenu(place, submit));
+  void import('./scheduled.tsx').then((m) => m.openSendMenu(place, submit, canSchedule));
 }

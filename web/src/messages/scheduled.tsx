@@ -166,15 +166,15 @@ function Change({ conversation, item }: { conversation: number; item: ScheduledI
   );
 }
 
-export const openSendMenu = (place: MenuPosition, choose: Submit) =>
+export const openSendMenu = (place: MenuPosition, choose: Submit, canSchedule: boolean) =>
   openMenu(place, t.sendOptions, [
     { icon: 'quiet', name: t.sendSilently, act: () => choose(undefined, true) },
-    ...timePresets(Date.now()).map(({ when, at }) => ({
+    ...(canSchedule ? timePresets(Date.now()) : []).map(({ when, at }) => ({
       icon: 'clock' as const,
       name: t.moments[when](formatFutureTime(at)),
       act: () => choose(at),
     })),
-    { icon: 'clock', name: t.chooseTime, act: () => pickDateTime(choose) },
+    canSchedule && { icon: 'clock', name: t.chooseTime, act: () => pickDateTime(choose) },
   ]);
 
 /** pickDateTime opens a date and time picker. */

@@ -1,6 +1,7 @@
 // The toolbar that replaces the composer while messages are selected.
 
 import { useEffect } from 'preact/hooks';
+import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import type { Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
@@ -52,7 +53,7 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
             class="icon"
             aria-label={t.forward}
             title={t.forward}
-            disabled={none || !messages.every(forwardable)}
+            disabled={none || isEncrypted(conversation) || !messages.every(forwardable)}
             onClick={() => void openForward(conversation, seqs)}
           >
             <Icon name="forward" />

@@ -3,6 +3,8 @@
 import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import { directWith } from '../dialogs/direct.ts';
+import { canStartSecretChat, isEncrypted, loadSecretActions } from '../encryption/entry.tsx';
+import { trust } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';
@@ -25,6 +27,17 @@ export function PersonActions({ id }: { id: string }) {
     return <Lazy load={() => import('../assistant/group.tsx')} what="AssistantDetails" props={{ id }} quiet />;
   return (
     <>
+      {canStartSecretChat(id) && (
+        <li>
+          <button class="wide" onClick={async () => (await loadSecretActions()).startSecretChat(id)}>
+            <Icon name="lock" />
+            {t.startSecretChat}
+          </button>
+        </li>
+      )}
+      {(trust.value.has(id) || isEncrypted(directWith(id)?.conversation_id)) && (
+        <Lazy load={() => import('../encryption/details.tsx')} what="SafetyNumberRow" props={{ user: id }} quiet />
+      )}
       {!blocked && <Friendship id={id} />}
       {!blocked && <FollowButton id={id} />}
       <li>

@@ -4,6 +4,7 @@ import { computed, effect } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { watchPerson, connected } from '../api/socket.ts';
 import type { PersonPresence } from '../api/types.gen.ts';
+import { isSecret } from '../encryption/state.ts';
 import { chats, person, setWatchedPerson, unwatchPerson } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
@@ -52,7 +53,8 @@ function forget(id: string) {
 }
 
 /** usePresence fetches and subscribes to the cards of the users that a screen shows. */
-export function usePresence(users: readonly string[], via: number | undefined) {
+export function usePresence(users: readonly string[], chat: number | undefined) {
+  const via = isSecret(chat) ? undefined : chat; // The server does not know secret chats.
   useEffect(() => {
     if (!connected.value) return;
     void fetchProfiles(users, via); // Cached cards may be stale.
@@ -76,7 +78,7 @@ export function startPresence() {
       leave: watchPerson(by, conversation, setWatchedPerson, () => forget(by)),
     });
   });
-  const directs = computed(() => chats.value.filter((c) => c.peer).slice(0, latest));
+  const directs = computed(() => chats.value.filter((c) => c.peer && !isSecret(c.conversation_id)).slice(0, latest));
   const peers = computed(() =>
     directs.value
       .map((d) => d.peer)

@@ -3,6 +3,7 @@
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { assistants, catalog } from '../assistant/catalog.ts';
+import { deviceState } from '../encryption/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
@@ -30,6 +31,7 @@ const Privacy = () => <Lazy load={privacy} what="Privacy" />;
 const terms = () => import('../legal/terms.tsx');
 const Terms = () => <Lazy load={terms} what="Terms" />;
 const Security = () => <Lazy load={() => import('../accounts/security.tsx')} what="Security" />;
+const Encryption = () => <Lazy load={() => import('../encryption/settings.tsx')} what="EncryptionSettings" />;
 const ProfilePreview = () => <Lazy load={privacy} what="ProfilePreview" />;
 const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
@@ -43,6 +45,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   notifications: { icon: 'bell', page: Notifications, beside: NotificationPreview },
   privacy: { icon: 'eye', page: Privacy, beside: ProfilePreview },
   security: { icon: 'key', page: Security },
+  encryption: { icon: 'shield', page: Encryption },
   devices: { icon: 'laptop', page: Devices, value: () => (devices.value ? formatNumber(devices.value.length) : '') },
   appearance: { icon: 'contrast', page: Appearance, value: () => t.themes[theme.value] },
   language: { icon: 'globe', page: Language, value: () => languages[language.value] },
@@ -76,6 +79,7 @@ export function Settings() {
         <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={moveFocus}>
           {(Object.keys(pages) as Name[])
             .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
+            .filter((p) => p !== 'encryption' || deviceState.value !== 'unavailable')
             .map((p) => (
               <a
                 key={p}

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { signOutDevice } from '../api/http.ts';
 import { disconnect, connected } from '../api/socket.ts';
 import { clearSession, session, signOuts } from '../api/session.ts';
+import { deviceState } from '../encryption/state.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -24,7 +25,12 @@ export async function estimateStorage() {
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
 const leaving = () =>
-  [t.signOutHereSays, loadLocalState().private?.length && t.signOutPlaces, !connected.value && t.signOutUnheard]
+  [
+    t.signOutHereSays,
+    deviceState.value === 'ready' && t.signOutEncrypted,
+    loadLocalState().private?.length && t.signOutPlaces,
+    !connected.value && t.signOutUnheard,
+  ]
     .filter(Boolean)
     .join(' ');
 

@@ -5,6 +5,7 @@ import { computed, effect, signal, untracked } from '@preact/signals';
 import { call, connected, ApiError } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { GetPushResponse, PushSettings } from '../api/types.gen.ts';
+import { isSecret } from '../encryption/state.ts';
 import { personNotices } from '../people/notices.ts';
 import { route } from '../route.ts';
 import { isMuted } from '../store/dialog.ts';
@@ -122,6 +123,7 @@ const active = computed(() => pushEnabled.value && permission.value === 'granted
 function isRead({ tag, conversation_id, seq = 0, post }: PushPayload): boolean {
   const at = route.peek();
   if (tag.startsWith('p:')) return false; // See the effect on personNotices.
+  if (tag === 'm') return at.at === 'chat' && isSecret(at.conversation); // The push does not name its secret chat.
   if (tag.startsWith('r:')) return at.at === 'chat' && at.conversation === conversation_id && at.seq === seq; // Reminders refer to already read messages, so ignore the read marker.
   if (!post && !seq) return at.at === 'tribes' && at.path[0] === 'activity';
   if (!post) return seq <= (dialog(conversation_id)?.state?.read ?? -1);

@@ -34,11 +34,13 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
   const [there] = await registration.getNotifications({ tag });
   const before: PushPayload | undefined = there?.data;
   if ((before?.seq ?? 0) > seq) return; // A newer push has already been shown.
-  void navigator.setAppBadge?.(badge).catch(() => {}); // Only installed apps have a badge.
+  // Only installed apps have a badge. The server does not count secret messages.
+  if (tag !== 'm') void navigator.setAppBadge?.(badge).catch(() => {});
   if (type !== 'show' && !(mustShow && body)) return there?.close();
   const silent = type !== 'show' || Boolean(push.silent);
-  // Duplicates are silent. Security alerts always sound, because distinct alerts can have identical text.
-  const renotify = !silent && (tag.startsWith('s:') || before?.seq !== push.seq || before?.body !== body);
+  // Duplicates are silent. Security alerts and secret messages always sound, because distinct ones look identical.
+  const renotify =
+    !silent && (tag.startsWith('s:') || tag === 'm' || before?.seq !== push.seq || before?.body !== body);
   await registration.showNotification(title || 'Kith', {
     tag,
     body,
@@ -51,7 +53,7 @@ async function pushed({ registration }: ServiceWorkerGlobalScope, push: PushPayl
 
 /** routeOf returns the route to open when a notification is clicked. */
 function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
-  if (tag === 'i') return '#/';
+  if (tag === 'i' || tag === 'm') return '#/'; // A secret chat's push does not say which chat it is for.
   if (tag.startsWith('p:'))
     return user_id && tag !== 'p:follow-request' ? `#/people/${encodeURIComponent(user_id)}` : '#/people-activity';
   if (tag === 's:sign-in') return '#/settings/devices';

@@ -19,8 +19,9 @@ import { dialog, me, nameOf, person } from '../store/state.ts';
 import { formatShortDate, formatDateTime, t } from '../i18n/all.ts';
 import { TribeResultAvatar } from './avatar.tsx';
 import { keyOf, splitHighlights } from './hits.ts';
+import { useLocalHits } from './local.ts';
 import { filtered, filters, searchText } from './state.ts';
-import { retrySearch, busy, isSearchable, loadMore, recheck, results } from './results.ts';
+import { retrySearch, busy, isLocal, isSearchable, loadMore, recheck, results } from './results.ts';
 import { strings } from './strings.ts';
 
 /** SearchResults lists the server's results, excluding the locally matched chats in `above`. */
@@ -35,17 +36,19 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
     older_comments,
     refused,
   } = results.value ?? {};
-  const others = people.filter((id) => id !== me.value && !above.some((d) => d.peer === id));
+  const others = people.filter((id) => id !== me.value && !above.some((d) => d === directWith(id)));
   const places = conversations.filter((c) => !above.some((d) => d.conversation_id === c.conversation_id));
   const suggested = usePublicSuggestions(filtered.value ? '' : searchText.value);
   const listed = new Set([...above, ...places].map((c) => c.conversation_id));
   const publicChats = suggested.chats.filter(
     ({ conversation_id: id }) => !listed.has(id) && !dialog(id!)?.settings?.hidden,
   );
-  const n = above.length + others.length + places.length + publicChats.length + hits.length;
-  const done = Boolean(results.value) && !busy.value && !refused;
+  const local = useLocalHits();
+  const n = (local?.length ?? 0) + above.length + others.length + places.length + publicChats.length + hits.length;
+  const done = Boolean(results.value) && !busy.value && !refused && Boolean(local);
   usePlace();
   useRecheck();
+  if (isLocal.value) return <LocalResults hits={isSearchable.value ? local : undefined} />;
   if (!isSearchable.value) return <NoResults title={strings.inOneChat} says={strings.inOneChatSays} />;
   if (!connected.value) return <Note icon="clock" says={strings.offline} />;
   return (
@@ -61,6 +64,10 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
       {publicChats.length > 0 && <SectionHeading name={ofPublic.title} />}
       {publicChats.map((chat) => (
         <PublicChatRow key={chat.conversation_id} chat={chat} />
+      ))}
+      {local?.length ? <SectionHeading name={strings.encryptedChats} /> : null}
+      {local?.map((hit) => (
+        <Hit key={keyOf(hit)} hit={hit} />
       ))}
       {hits.length > 0 && <SectionHeading name={t.messages} />}
       {hits.length > 0 && fuzzy && <Note icon="search" says={strings.forgiven} />}
@@ -79,6 +86,20 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
     </>
   );
 }
+
+/** LocalResults lists the matches in one encrypted chat. It works offline. */
+const LocalResults = ({ hits }: { hits?: readonly FoundMessage[] }) => (
+  <>
+    <Note icon="lock" says={strings.localOnly} />
+    {hits?.map((hit) => (
+      <Hit key={keyOf(hit)} hit={hit} />
+    ))}
+    {hits?.length === 0 && <NoResults title={t.nothingFound} says={strings.tryOther} />}
+    <li class="sr">
+      <span role="status">{hits && strings.found(hits.length)}</span>
+    </li>
+  </>
+);
 
 const SectionHeading = ({ name }: { name: string }) => (
   <li class="part">

@@ -4,6 +4,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { dialog, replacePeople } from '../store/state.ts';
 import { onEvent, type SyncEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';
@@ -187,6 +188,9 @@ export function loadMore() {
   if (cursor && !busy.peek()) void current?.next(cursor);
 }
 
+/** isLocal is true if the search is limited to an encrypted chat. Its query must not reach the server. */
+export const isLocal = computed(() => isEncrypted(filters.value.within));
+
 const words = computed(() => searchText.value.trim());
 
 /**
@@ -199,7 +203,7 @@ effect(() => {
   void round.value;
   const { kind, from, when, within } = filters.value;
   const search = (current =
-    isSearchable.value && connected.value
+    isSearchable.value && connected.value && !isLocal.value
       ? new Search({ words: words.value, kind, from, ...boundsOf(when, serverNow()) }, within)
       : undefined);
   busy.value = Boolean(search);

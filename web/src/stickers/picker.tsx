@@ -2,6 +2,7 @@
 
 import { connected } from '../api/socket.ts';
 import type { Sticker, StickerPack } from '../api/types.gen.ts';
+import { isEncrypted } from '../encryption/entry.tsx';
 import { t } from '../i18n/all.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuPosition } from '../ui/menu.tsx';
@@ -21,11 +22,13 @@ export function openPicker(at: MenuPosition, conversation: number) {
     closeMenu();
     sendSticker(conversation, sticker);
   };
-  openMenu(at, t.stickers, [], <Picker choose={choose} />);
+  openMenu(at, t.stickers, [], <Picker choose={choose} builtinOnly={isEncrypted(conversation)} />);
 }
 
-function Picker({ choose }: { choose: Choose }) {
-  const { packs = [], recent = [] } = library.value;
+/** Picker offers only the built-in pack in encrypted chats, where the server cannot grant access to other images. */
+function Picker({ choose, builtinOnly }: { choose: Choose; builtinOnly: boolean }) {
+  const packs = library.value.packs?.filter((pack) => !builtinOnly || isBuiltin(pack)) ?? [];
+  const recent = builtinOnly ? [] : (library.value.recent ?? []);
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons
     <div class="sticker-picker" onKeyDown={moveFocusInGrid}>

@@ -37,6 +37,8 @@ export interface PendingFile {
    * metadata.
    */
   mode?: 'image' | 'document' | 'original';
+  encrypt?: boolean; // The file is for an encrypted chat, so only its ciphertext may be uploaded.
+  secret?: { key: string; sha256: string; bytes: number; delete_token?: string }; // Set once it is encrypted.
   conversions?: number; // Number of conversions so far.
   ref?: string; // Set once the upload has been created.
   done?: boolean; // Set once the upload has completed.

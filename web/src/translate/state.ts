@@ -2,6 +2,7 @@
 // initial bundle.
 
 import { signal } from '@preact/signals';
+import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { load } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
@@ -36,7 +37,11 @@ export const isRequested = (d: Dialog, seq?: number, audio?: boolean) =>
   !d.info?.protected && requested.value.includes(requestKey(d, seq, audio));
 
 const mayLeaveServer = (d: Dialog, body?: Message['body']) =>
-  !d.info?.protected && !body?.auto_delete_seconds && !body?.forwarded?.ephemeral && !body?.content?.image?.once;
+  !d.info?.protected &&
+  !isEncrypted(d.conversation_id) &&
+  !body?.auto_delete_seconds &&
+  !body?.forwarded?.ephemeral &&
+  !body?.content?.image?.once;
 
 /** isTranslatable reports whether the server allows translating a chat or message. */
 export const isTranslatable = (d: Dialog, body?: Message['body']) =>

@@ -198,6 +198,7 @@ export const en = {
     RECLAIM_STARTED: 'Recovery started',
     RECLAIM_STOPPED: 'Recovery stopped',
     RECLAIMED: 'Recovery completed',
+    IDENTITY_REPLACED: 'Encryption keys reset',
     RESET_ASKED: 'Reset requested',
     RESET_STOPPED: 'Reset canceled',
     USERNAME_CHANGED: 'Username released',

@@ -199,6 +199,7 @@ export const ru: Strings = {
     RECLAIM_STARTED: 'Начато восстановление',
     RECLAIM_STOPPED: 'Восстановление отменено',
     RECLAIMED: 'Аккаунт восстановлен',
+    IDENTITY_REPLACED: 'Ключи шифрования сброшены',
     RESET_ASKED: 'Запрошен сброс',
     RESET_STOPPED: 'Сброс отменён',
     USERNAME_CHANGED: 'Имя пользователя освобождено',

@@ -184,6 +184,7 @@ export const zh: Strings = {
     RECLAIM_STARTED: '开始找回账号',
     RECLAIM_STOPPED: '找回已阻止',
     RECLAIMED: '账号已找回',
+    IDENTITY_REPLACED: '加密密钥已重置',
     RESET_ASKED: '已申请重置',
     RESET_STOPPED: '已取消重置',
     USERNAME_CHANGED: '已释放用户名',

@@ -60,6 +60,7 @@ export const en = {
     privacy: 'Privacy',
     notifications: 'Notifications',
     security: 'Security',
+    encryption: 'Encryption',
     devices: 'Devices',
     appearance: 'Appearance',
     language: 'Language',
@@ -120,6 +121,10 @@ export const en = {
   signOutHere: 'Sign out of this device?',
   signOutUnheard:
     'You’re offline, so this device will stay in your device list and anything you’re sharing will stay visible.',
+  signOutEncrypted:
+    'Encrypted messages on this device will be deleted. To use encryption after you sign in again, you’ll need your recovery key or another linked device.',
+  encryptGroup: 'End-to-end encryption',
+  encryptGroupSays: 'Up to 100 members. New members can’t see earlier messages. You can’t change this later.',
   signOutHereSays: 'Your data will be removed from this device. Your chats stay on the server.',
   wouldBeLost: plural('en', {
     one: '# unsent item will be lost.',

@@ -27,6 +27,8 @@ export const en = {
     one: 'About # message isn’t searchable yet.',
     other: 'About # messages aren’t searchable yet.',
   }),
+  encryptedChats: 'Encrypted chats',
+  localOnly: 'The server can’t read this chat, so only the messages on this device are searched.',
   offline: 'You can only search chat names while offline.',
   failed: 'Search failed.',
   tryOther: 'Try different keywords or fewer filters.',

@@ -18,6 +18,8 @@ export const zh: Strings = {
   comment: '评论',
   olderComments: '结果不含较早帖子的评论，请在对应部落或主页内搜索。',
   unindexed: chinese('约有 # 条消息暂时还搜索不到。'),
+  encryptedChats: '加密聊天',
+  localOnly: '服务器无法读取此聊天，因此只搜索此设备上的消息。',
   offline: '离线时仅可搜索聊天名称。',
   failed: '搜索失败。',
   tryOther: '试试其他关键词，或减少筛选条件。',

@@ -1,0 +1,115 @@
+// The parts of the chat screen and the chat list that appear only with encrypted chats.
+
+import type { ComponentChildren } from 'preact';
+import { formatDuration, formatList, t } from '../i18n/all.ts';
+import { toSettings } from '../route.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { nameOf, person } from '../store/state.ts';
+import { Icon, type IconName } from '../ui/icons.tsx';
+import type { MessageStatus } from './engine/api.ts';
+import { acceptIdentity, openSafetyNumber } from './safety.tsx';
+import { endSecretChat } from './secret.tsx';
+import { chatStates, deviceState, isSecret, trust } from './state.ts';
+import { strings } from './strings.ts';
+import { isKeyUnsaved } from './vault.ts';
+
+/** EncryptedIntro explains a chat that has no messages. */
+export function EncryptedIntro({ conversation }: { conversation: number }) {
+  const secret = isSecret(conversation);
+  return (
+    <li class="encrypted-intro">
+      <Icon name="lock" />
+      <h2>{secret ? t.secretChat : strings.encryption}</h2>
+      <ul class="small">
+        {(secret ? strings.secretFacts : strings.encryptedFacts).map((fact) => (
+          <li key={fact}>
+            <Icon name="check" small />
+            {fact}
+          </li>
+        ))}
+      </ul>
+    </li>
+  );
+}
+
+export const Undecrypted = ({ status }: { status: MessageStatus }) => (
+  <span class="undecrypted">
+    <Icon name={status === 'waiting' ? 'clock' : status === 'invalid' ? 'warn' : 'lock'} small />
+    {strings.undecrypted[status]}
+  </span>
+);
+
+export function SecretTimerNotice({ seconds }: { seconds: number }) {
+  return (
+    <p class="kept small soft" aria-live="polite">
+      <Icon name="hourglass" small />
+      {strings.timerIs(formatDuration(seconds))}
+    </p>
+  );
+}
+
+const Notice = ({ icon, text, children }: { icon: IconName; text: string; children?: ComponentChildren }) => (
+  <div class="side-note small">
+    <p role="status">
+      <Icon name={icon} small />
+      {text}
+    </p>
+    {children && <span>{children}</span>}
+  </div>
+);
+
+const LinkButton = () => (
+  <a class="button main" href={toSettings('encryption')}>
+    {strings.linkDevice}
+  </a>
+);
+
+/** SendingNotice says why an encrypted chat cannot send, and offers what the user can do about it. */
+export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
+  const conversation = d.conversation_id!;
+  const block = chatStates.value.get(conversation)?.block;
+  const users = block && 'users' in block ? block.users : d.peer ? [d.peer] : [];
+  const names = formatList(users.map((id) => nameOf(person(id))));
+  const changed = users.find((id) => trust.value.get(id) === 'changed');
+  if (deviceState.value === 'unavailable') return <Notice icon="warn" text={strings.unsupported} />;
+  if (deviceState.value === 'locked')
+    return (
+      <Notice icon="lock" text={strings.locked}>
+        <LinkButton />
+      </Notice>
+    );
+  if (block?.reason === 'closed')
+    return (
+      <Notice icon="lock" text={strings.ended}>
+        <button class="button bad" onClick={() => endSecretChat(conversation)}>
+          {t.deleteChat}
+        </button>
+      </Notice>
+    );
+  if (changed || block?.reason === 'identity_changed') return <IdentityChanged user={changed ?? users[0]!} />;
+  return block ? <Notice icon="clock" text={strings.waits[block.reason](names)} /> : null;
+}
+
+const IdentityChanged = ({ user }: { user: string }) => (
+  <Notice icon="warn" text={`${strings.changed(nameOf(person(user)))} ${strings.changedSays}`}>
+    <button class="button" onClick={() => acceptIdentity(user)}>
+      {strings.accept}
+    </button>
+    <button class="button main" aria-haspopup="dialog" onClick={() => openSafetyNumber(user)}>
+      {strings.verify}
+    </button>
+  </Notice>
+);
+
+/** EncryptionPrompt asks the user to link this device, or to save the recovery key. */
+export function EncryptionPrompt() {
+  const locked = deviceState.value === 'locked';
+  if (!locked && !isKeyUnsaved()) return null;
+  return (
+    <a class="encryption-prompt small" href={toSettings('encryption')}>
+      <Icon name={locked ? 'lock' : 'key'} />
+      <span class="grow">{locked ? strings.locked : strings.saveKeyPrompt}</span>
+      <Icon name="next" small />
+    </a>
+  );
+}

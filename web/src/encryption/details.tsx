@@ -1,0 +1,61 @@
+// The encryption rows of the chat details and profile screens.
+
+import { t } from '../i18n/all.ts';
+import type { Dialog } from '../store/dialog.ts';
+import { Icon } from '../ui/icons.tsx';
+import { RowLabel, Select } from '../ui/rows.tsx';
+import { openSafetyNumber } from './safety.tsx';
+import { confirmClearSecret, confirmEnd, setTimer, timerChoices, timerOf } from './secret.tsx';
+import { chatStates, isSecret, trust } from './state.ts';
+import { strings } from './strings.ts';
+
+/** EncryptionNote says that a chat is encrypted, and which features it therefore lacks. */
+export const EncryptionNote = ({ dialog: d }: { dialog: Dialog }) => (
+  <li class="encryption-note">
+    <Icon name="lock" />
+    <RowLabel
+      name={isSecret(d.conversation_id) ? t.secretChat : strings.encryption}
+      hint={d.peer ? strings.unavailable : `${strings.unavailable} ${strings.verifyMembers}`}
+    />
+  </li>
+);
+
+export const SafetyNumberRow = ({ user }: { user: string }) => (
+  <li>
+    <button class="wide" aria-haspopup="dialog" onClick={() => openSafetyNumber(user)}>
+      <Icon name="shield" />
+      <span class="grow">{strings.safetyNumber}</span>
+      <span class="value">{strings.trust[trust.value.get(user) ?? 'unverified']}</span>
+    </button>
+  </li>
+);
+
+export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
+  const chat = d.conversation_id!;
+  return (
+    <>
+      {chatStates.value.get(chat)?.block?.reason !== 'closed' && (
+        <Select
+          name={t.selfDestruct}
+          hint={strings.timerSays}
+          now={timerOf(chat)}
+          among={timerChoices(chat)}
+          set={(seconds) => setTimer(chat, seconds)}
+        />
+      )}
+      <SafetyNumberRow user={d.peer!} />
+      <li>
+        <button class="wide" onClick={() => confirmClearSecret(d)}>
+          <Icon name="minus" />
+          {t.clear}
+        </button>
+      </li>
+      <li>
+        <button class="bad" onClick={() => confirmEnd(d)}>
+          <Icon name="bin" />
+          {t.endSecretChat}
+        </button>
+      </li>
+    </>
+  );
+}

@@ -1,0 +1,111 @@
+// The sheets for the recovery key, for linking a device, and for resetting the identity.
+
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { showStepInSheet } from '../accounts/step.tsx';
+import { ApiError } from '../api/socket.ts';
+import { Copy } from '../groups/link.tsx';
+import { t } from '../i18n/all.ts';
+import { compactNumber } from '../i18n/digits.ts';
+import { QRCode } from '../ui/qr-code.tsx';
+import { closeSheet, openSheet, Sheet } from '../ui/sheet.tsx';
+import { deviceState, engine } from './state.ts';
+import { strings } from './strings.ts';
+import { markKeySaved } from './vault.ts';
+
+export async function showRecoveryKey() {
+  const key = await engine.recoveryKey();
+  showStepInSheet({
+    title: strings.recoveryKey,
+    says: strings.keepKey,
+    shows: (
+      <div class="recovery-key">
+        <code class="link">{key}</code>
+        <Copy text={key} />
+      </div>
+    ),
+    main: [strings.keySaved, () => markKeySaved().then(closeSheet)],
+  });
+}
+
+export const askRecoveryKey = () =>
+  showStepInSheet({
+    title: strings.enterKey,
+    says: strings.enterKeySays,
+    fields: [[strings.recoveryKey, 'secret']],
+    main: [strings.link, (key) => engine.unlock(key.replace(/\s/g, '').toUpperCase()).then(closeSheet)],
+  });
+
+export const confirmReset = () =>
+  showStepInSheet({
+    title: strings.reset,
+    says: strings.resetSays,
+    main: [strings.resetAction, () => engine.resetIdentity().then(showRecoveryKey), 'bad'],
+    others: [[t.cancel, closeSheet]],
+  });
+
+/**
+ * confirmationCode returns 6 digits that depend on a link. Typing them shows that the user can see the new
+ * device, so that one click on a link from someone else cannot give away the recovery key.
+ */
+async function confirmationCode(recipient: string): Promise<string> {
+  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(recipient));
+  return String(new DataView(digest).getUint32(0) % 1e6).padStart(6, '0');
+}
+
+export const showLinkCode = () => openSheet(LinkCodeSheet);
+
+function LinkCodeSheet() {
+  const state = useSignal<{ url?: string; code?: string; problem?: string }>({});
+  useEffect(() => {
+    const request = async () => {
+      const recipient = await engine.requestLink();
+      const url = `${location.origin}${location.pathname}#/link/${recipient}`;
+      state.value = { url, code: await confirmationCode(recipient) };
+    };
+    request().catch((error: Error) => {
+      state.value = { problem: error.message || strings.failed };
+    });
+  }, []);
+  useEffect(() => {
+    if (deviceState.value === 'ready') closeSheet();
+  }, [deviceState.value]);
+  const { url, code, problem } = state.value;
+  return (
+    <Sheet title={strings.linkDevice}>
+      {url ? (
+        <div class="key-sheet scroll" tabIndex={0}>
+          <p class="soft">{strings.scanSays}</p>
+          <QRCode text={url} label={strings.linkCode} />
+          <p class="small link">{url}</p>
+          <Copy text={url} />
+          <p class="soft">
+            {strings.confirmationCode} <b class="confirmation-code">{code}</b>
+          </p>
+        </div>
+      ) : (
+        <p class="pad soft" role="status">
+          {problem ?? t.loading}
+        </p>
+      )}
+    </Sheet>
+  );
+}
+
+/** approveDevice asks whether to give the recovery key to the device that shows `recipient`. */
+export function approveDevice(recipient: string) {
+  const tell = (says: string) => showStepInSheet({ title: strings.link, says, main: [t.understood, closeSheet] });
+  const approve = async (typed: string) => {
+    if (compactNumber(typed) !== (await confirmationCode(recipient))) throw new ApiError('invalid', strings.wrongCode);
+    await engine.approveLink(recipient);
+    tell(strings.approved);
+  };
+  if (deviceState.value !== 'ready') return tell(strings.cannotApprove);
+  showStepInSheet({
+    title: strings.approve,
+    says: `${strings.approveSays}\n\n${strings.typeCode}`,
+    fields: [[strings.confirmationCode, 'digits']],
+    main: [strings.link, approve],
+    others: [[t.cancel, closeSheet]],
+  });
+}

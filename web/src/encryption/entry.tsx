@@ -1,0 +1,40 @@
+// Entry points for the encryption screens. Only this file and state.ts are in the initial bundle.
+
+import { computed, effect } from '@preact/signals';
+import { t } from '../i18n/index.ts';
+import { isAssistant, type Dialog } from '../store/dialog.ts';
+import { dialog, dialogs, person } from '../store/state.ts';
+import { Icon } from '../ui/icons.tsx';
+import { chatStates, deviceState, isSecret } from './state.ts';
+
+/** isEncrypted reports whether a chat is encrypted or secret. The device remembers this, whatever the server says. */
+export const isEncrypted = (conversation = 0) =>
+  isSecret(conversation) || chatStates.value.has(conversation) || Boolean(dialog(conversation)?.info?.encrypted);
+
+export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(isEncrypted));
+
+export const loadChatScreens = () => import('./chat.tsx');
+export const loadSecretActions = () => import('./secret.tsx');
+
+/** canStartSecretChat reports whether to offer a secret chat with a user. */
+export const canStartSecretChat = (user?: string) =>
+  Boolean(user) &&
+  deviceState.value !== 'unavailable' &&
+  !isAssistant(user) &&
+  !person(user!).gone &&
+  !person(user!).blocked;
+
+/** Lock marks the title of an encrypted chat. A secret chat's lock is green, to tell it from the direct chat. */
+export function Lock({ dialog: { conversation_id } }: { dialog: Dialog }) {
+  if (!isEncrypted(conversation_id)) return null;
+  const [label, kind] = isSecret(conversation_id) ? [t.secretChat, 'lock secret'] : [t.encryptedChat, 'lock'];
+  return (
+    <span class={kind} role="img" aria-label={label} title={label}>
+      <Icon name="lock" small />
+    </span>
+  );
+}
+
+effect(() => {
+  if (deviceState.value === 'ready' && hasEncryptedChats.value) import('./backup.ts').catch(() => {}); // Starts the daily backup. If offline, the next page load does.
+});
