@@ -101,6 +101,13 @@ export class Fixture {
     return this.#browsing(person, settings);
   }
 
+  /** device signs a person in on another device, with its own browser. */
+  device({ name, id, server }, device, settings) {
+    const person = Object.assign(new Person(name, id, server), { device });
+    this.people.push(person);
+    return this.#browsing(person, settings);
+  }
+
   async #browsing(person, settings) {
     person.link = await NetworkProxy.open(person.server.port);
     person.context = await shared.context(settings);
@@ -210,6 +217,7 @@ export class Fixture {
 
 class Person {
   requests = new Set(); // Origins of the addresses that their pages have asked.
+  device = 'browser';
   errors = [];
   refusals = []; // The statuses of HTTP that the test has them meet. Browsers log each.
 
@@ -242,7 +250,7 @@ class Person {
   }
 
   signInLink() {
-    return `${this.link.url}/#token=${this.server.token(this.id, 'browser')}`;
+    return `${this.link.url}/#token=${this.server.token(this.id, this.device)}`;
   }
 
   /** opensApp opens the client by the sign-in link. */

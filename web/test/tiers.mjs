@@ -11,6 +11,7 @@ const smokeTests = {
   catchup: 'what was missed is quoted with its reasons',
   console: 'in the console an operator',
   drafts: 'a draft outlasts a reload',
+  encryptionScreens: 'encryption screens: a secret chat carries text',
   feed: 'somebody finds a tribe by a word',
   files: 'files: pictures that are chosen, pasted and dropped arrive',
   groups: 'a group is made with whom one knows',

@@ -29,12 +29,12 @@ const configure = (days: number) => configureBackup({ days }).catch(showError);
 export function BackupSection() {
   const [settings, backup] = [vaultItem(settingsItem), vaultItem(backupItem)];
   const busy = backingUp.value || pendingPuts(backupItem).length > 0;
-  const enabling = useSignal(false);
+  const toggling = useSignal(false);
   const toggle = async (on: boolean) => {
-    enabling.value = on;
+    toggling.value = true; // The switch stays on until the user confirms the deletion.
     if (on) await configure(defaultDays);
     else confirm(strings.deleteBackup, strings.deleteBackupSays, t.delete, () => void deleteBackup().catch(showError));
-    enabling.value = false;
+    toggling.value = false;
   };
   return (
     <>
@@ -43,7 +43,7 @@ export function BackupSection() {
         <Switch
           name={strings.backUp}
           hint={strings.backUpSays}
-          on={vault.value && Boolean(settings || backup || enabling.value)}
+          on={vault.value && Boolean(settings || backup || toggling.value)}
           set={(on) => void toggle(on)}
         />
         {settings && <Retention version={settings.version} />}

@@ -78,20 +78,29 @@ export function Document({
 }: AttachmentProps & { stop?: boolean }) {
   const trouble = useSignal<FileError | undefined>(undefined);
   const tries = useSignal(0);
-  const save = () =>
-    download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name)
+  const saving = useSignal(false); // An encrypted file is saved only after it has been downloaded in full.
+  const save = () => {
+    if (saving.value) return;
+    saving.value = true;
+    void download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name)
       .then(() => undefined, toFileError)
       .then((why) => {
         trouble.value = why;
+        saving.value = false;
         tries.value++;
       });
+  };
   useEffect(() => {
     if (trouble.value !== 'checking') return;
     const timer = setTimeout(save, retryDelay(tries.value));
     return () => clearTimeout(timer);
   }, [tries.value]);
   const name = file?.name || t.file;
-  const says = trouble.value ? strings.troubles[trouble.value] : formatBytes(file?.media?.bytes ?? 0);
+  const says = trouble.value
+    ? strings.troubles[trouble.value]
+    : saving.value
+      ? strings.loading
+      : formatBytes(file?.media?.bytes ?? 0);
   return (
     <FileRow
       icon={trouble.value ? errorIcons[trouble.value] : 'file'}

@@ -1,0 +1,172 @@
+// The screens of end-to-end encryption: secret chats, files, linking, safety numbers, backup and Passport.
+
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { accessibilityViolations, axe } from './accessibility.test.mjs';
+import { browserTest } from './browser-test.mjs';
+import {
+  addsDevice,
+  attaches,
+  button,
+  choosesInChatMenu,
+  confirms,
+  createsGroup,
+  downloads,
+  fillsGroupForm,
+  goes,
+  isReady,
+  picksFiles,
+  setsTimer,
+  sheet,
+  showsLinkCode,
+} from './encryption-actions.mjs';
+import { until } from './fixture.mjs';
+import { sampleAudio, sampleImage, sampleVideo } from './samples.mjs';
+
+/** recordTraffic returns a function that returns everything a user's browser has sent since. It reloads the page. */
+async function recordTraffic(person) {
+  const sent = [];
+  person.context.on('request', (request) => sent.push(request.url(), request.postDataBuffer()?.toString('latin1')));
+  person.page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
+  await person.page.reload();
+  return () => sent.join('\n');
+}
+
+const imageWidths = (part) =>
+  part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
+
+async function isAccessible({ page }) {
+  if (!(await page.evaluate(() => Boolean(globalThis.axe)))) await page.evaluate(await readFile(axe, 'utf8'));
+  assert.deepEqual(await page.evaluate(accessibilityViolations), []);
+}
+
+async function twoUsers(fixture) {
+  const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
+  await Promise.all([isReady(ann), isReady(bob)]);
+  return [ann, bob];
+}
+
+browserTest(
+  'encryption screens: a secret chat carries text and a covered photo, and the server sees neither',
+  async (fixture) => {
+    const [ann, bob] = await twoUsers(fixture);
+    await fixture.direct(ann, bob);
+    const traffic = await recordTraffic(ann);
+    await ann.opens('Bob');
+    await choosesInChatMenu(ann, 'Start secret chat');
+    await ann.page.getByText('Stored on only two devices').waitFor();
+    await ann.writes('canary at https://canary.example/');
+    await bob.row('Secret chat').click();
+    await bob.log.getByText('canary at').waitFor();
+
+    await button(ann.page, 'Search in this chat').click();
+    await ann.search.fill('canary');
+    await ann.chats.getByRole('link', { name: 'canary at' }).waitFor();
+    await button(ann.page, 'Close search').click();
+
+    await setsTimer(ann, '5 seconds');
+    await attaches(ann, { ...(await sampleImage('cove', 800, 500)), name: 'canary.jpg' });
+    await confirms(ann, 'Send');
+    const cover = button(bob.log, 'Photo: Tap to view');
+    await cover.waitFor();
+    await isAccessible(bob);
+    assert.deepEqual(await imageWidths(bob.log), []);
+    await cover.click();
+    await until([800], () => imageWidths(sheet(bob)));
+    await sheet(bob).waitFor({ state: 'detached' });
+    for (const person of [ann, bob]) await button(person.log, /Photo/).waitFor({ state: 'detached' });
+
+    await choosesInChatMenu(ann, 'End secret chat');
+    await confirms(ann, 'Delete');
+    await bob.page.getByText('This secret chat has ended.').waitFor();
+    assert.deepEqual(await bob.reads(/canary/g), []);
+    assert.match(traffic(), /EncryptedFiles\.Begin/);
+    assert.doesNotMatch(traffic(), /canary|JFIF|\bFiles\.(Begin|Link)|Previews\.|Search\.Within|conversation_id\W+-\d/);
+  },
+);
+
+browserTest(
+  'encryption screens: an encrypted group carries an album without metadata, a video and files',
+  async (fixture) => {
+    const [ann, bob] = await twoUsers(fixture);
+    await fillsGroupForm(ann, 'Board');
+    await createsGroup(ann, bob);
+    await bob.opens('Board');
+    const photo = await sampleImage('bay', 640, 400);
+    const comment = Buffer.from('\xff\xfe\x00\x0aLATITUDE', 'latin1');
+    photo.buffer = Buffer.concat([photo.buffer.subarray(0, 2), comment, photo.buffer.subarray(2)]);
+    const page = { name: 'page.html', mimeType: 'text/html', buffer: Buffer.from('<script>alert(1)</script>') };
+    await attaches(ann, photo, await sampleVideo(), page, sampleAudio(2));
+    await sheet(ann).getByText('Videos and files are sent unchanged').waitFor();
+    await confirms(ann, 'Send');
+
+    await until([640, 640], () => imageWidths(bob.log));
+    await button(bob.log, 'Photo').click();
+    const { buffer } = await downloads(bob, () => button(sheet(bob), 'Download').click());
+    assert.ok(buffer.includes('JFIF') && !buffer.includes('LATITUDE'));
+    await button(sheet(bob), 'Next').click();
+    await until(640, () =>
+      sheet(bob)
+        .locator('video')
+        .evaluate((video) => video.videoWidth),
+    );
+    await confirms(bob, 'Close');
+    const saved = await downloads(bob, () => button(bob.log, /page\.html/).click());
+    assert.deepEqual(saved, { name: page.name, buffer: page.buffer });
+    await button(bob.log, 'Play').click();
+    await until(2, () => bob.log.locator('audio').evaluate((audio) => audio.duration));
+  },
+);
+
+browserTest(
+  'encryption screens: a linked device restores the backup and opens Passport, and a reset warns the peer',
+  async (fixture) => {
+    const [ann, bob] = await twoUsers(fixture);
+    await fillsGroupForm(ann, 'Board');
+    const group = await createsGroup(ann, bob);
+    await bob.opens('Board');
+    await ann.writes('before the link');
+    await bob.sees('before the link');
+
+    await goes(ann, '#/settings/encryption');
+    await ann.page.getByRole('switch', { name: 'Back up encrypted chats' }).check();
+    await button(ann.page, 'Restore').waitFor();
+    const visa = { name: 'visa.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF visa') };
+    await picksFiles(ann, visa, () => button(ann.page, 'Add document').click());
+    await confirms(ann, 'Save');
+    await button(ann.page, /visa\.pdf/).waitFor();
+    await isAccessible(ann);
+
+    const phone = await addsDevice(fixture, ann);
+    await button(phone.page, 'Enter recovery key').click();
+    await sheet(phone).getByRole('textbox').fill('AGE-SECRET-KEY-1WRONG');
+    await button(sheet(phone), 'Link device').click();
+    await sheet(phone)
+      .getByRole('alert')
+      .getByText(/recovery key/)
+      .waitFor();
+    await confirms(phone, 'Close');
+    const { hash, code } = await showsLinkCode(phone);
+    await goes(ann, hash);
+    await sheet(ann).getByRole('textbox', { name: 'Confirmation code' }).fill(code);
+    await button(sheet(ann), 'Link device').click();
+    await button(phone.page, /visa\.pdf/).click();
+    assert.deepEqual((await downloads(phone, () => button(sheet(phone), 'Download').click())).buffer, visa.buffer);
+    await confirms(phone, 'Close');
+    await button(phone.page, 'Restore').click();
+    await phone.page.getByText('1 message restored').waitFor();
+    await goes(phone, `#/c/${group}`);
+    await phone.sees('before the link');
+
+    await goes(phone, '#/settings/encryption');
+    await button(phone.page, /Reset encryption keys/).click();
+    await button(sheet(phone), 'Reset').click();
+    await confirms(phone, 'I’ve saved it');
+    await bob.writes('after the reset');
+    await bob.page.getByText('Your safety number with Ann has changed.').waitFor();
+    await button(bob.page, 'Verify').click();
+    await button(sheet(bob), 'Mark as verified').click();
+    await goes(phone, `#/c/${group}`);
+    await phone.sees('after the reset');
+  },
+);
