@@ -19,12 +19,14 @@ import (
 	"kith/actors/feature/directs"
 	"kith/actors/feature/discovery"
 	"kith/actors/feature/encounters"
+	"kith/actors/feature/encryption"
 	"kith/actors/feature/feed"
 	"kith/actors/feature/files"
 	"kith/actors/feature/folders"
 	"kith/actors/feature/friends"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
+	"kith/actors/feature/keys"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
 	"kith/actors/feature/meetups"
@@ -57,6 +59,7 @@ import (
 	"kith/actors/feature/translations"
 	"kith/actors/feature/tribes"
 	"kith/actors/feature/typing"
+	"kith/actors/feature/vault"
 	"kith/actors/feature/webhooks"
 )
 
@@ -80,8 +83,11 @@ var All = []entity.Feature{
 	pages.Feature,
 	tribes.Feature,
 	messages.Feature,
+	keys.Feature,
+	encryption.Feature,
 	files.Feature,
 	stickers.Feature,
+	vault.Feature,
 	pins.Feature,
 	polls.Feature,
 	previews.Feature,
