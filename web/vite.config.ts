@@ -45,6 +45,8 @@ export default defineConfig({
     { name: 'shrink-markdown', apply: 'build', transform: shrinkMarkdown },
   ],
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+  // The server recognizes the encryption worker by its name, and lets only it compile WebAssembly.
+  worker: { format: 'es', rollupOptions: { output: { entryFileNames: 'assets/encryption-worker-[hash].js' } } },
   build: {
     target: ['chrome123', 'firefox121', 'safari17.5'],
     manifest: 'files.json',
@@ -61,7 +63,7 @@ export default defineConfig({
           /^(first|h3-js)/.test(chunk.name) ? 'assets/[name]-[hash].js' : 'assets/k[hash:7].js',
         // Put all startup code in one chunk, which compresses better than many small ones.
         codeSplitting: {
-          groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/(worker|push\/notify)\.ts$/.test(id) }],
+          groups: [{ name: 'first', tags: ['$initial'], test: (id) => !/\/src\/(worker|push\/notify)\.ts$/.test(id) }],
         },
       },
     },

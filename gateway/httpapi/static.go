@@ -20,10 +20,13 @@ const (
 	// hashedFiles is the directory of assets whose names include a content hash.
 	hashedFiles = "assets/"
 
+	// encryptionWorker is the start of the name of the script that runs the encryption engine.
+	encryptionWorker = hashedFiles + "encryption-worker-"
+
 	// cacheForever is the Cache-Control value for content-hashed assets.
 	cacheForever = "public, max-age=31536000, immutable"
 
-	// brotliLevel favors speed, because files are compressed during their first request. The largest file
+	// brotliLevel favors speed, because files are compressed during their first request. The largest script
 	// takes 35 ms. Level 11 would save 8% but take 3 seconds.
 	brotliLevel = 6
 )
@@ -34,10 +37,12 @@ const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img
 	"media-src 'self' blob:; connect-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; " +
 	"form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
+// workerPolicy applies to the encryption worker, which is the only script that may compile WebAssembly.
+const workerPolicy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'"
+
 // pageHeaders are sent with every static file. They disable unused browser features to reduce the attack
 // surface.
 var pageHeaders = [][2]string{
-	{"Content-Security-Policy", pagePolicy},
 	{"Cross-Origin-Opener-Policy", "same-origin"}, // Prevents the opener from controlling this window.
 	{"Referrer-Policy", "no-referrer"},
 	{"Permissions-Policy", "camera=(), display-capture=(), geolocation=(self), microphone=(self), payment=(), usb=()"},
@@ -67,6 +72,7 @@ var pageTypes = map[string]string{
 // staticFile is a file of the web client. Its ETag and compressed forms are computed on first use.
 type staticFile struct {
 	kind, cache string
+	policy      string // the Content-Security-Policy
 	tag         func() string
 	plain       []byte
 	codings     []coding // in order of preference
@@ -139,7 +145,10 @@ func serveLazily(files fs.FS, name string) func(*Exchange) *Problem {
 }
 
 func newStaticFile(name string, body []byte) *staticFile {
-	f := &staticFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", plain: body}
+	f := &staticFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", policy: pagePolicy, plain: body}
+	if strings.HasPrefix(name, encryptionWorker) {
+		f.policy = workerPolicy
+	}
 	f.tag = sync.OnceValue(func() string { return ETagOf(body) })
 	f.codings = []coding{
 		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
@@ -154,6 +163,7 @@ func (f *staticFile) serve(x *Exchange) *Problem {
 	for _, field := range pageHeaders {
 		h.Add(field[0], field[1])
 	}
+	h.Set(fasthttp.HeaderContentSecurityPolicy, f.policy)
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
 	if x.MatchETag(f.tag()) {
 		return nil

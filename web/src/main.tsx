@@ -8,6 +8,7 @@ import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
 import { reminderDue } from './catchup/entry.ts';
+import { startEncryption } from './encryption/routing.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
@@ -229,7 +230,7 @@ async function begin() {
   const signedIn = await followLink();
   const who = session();
   beginPresence();
-  if (who) await startSync(who).then(startPush);
+  if (who) await startSync(who).then(startEncryption).then(startPush);
   render(<App />, document.getElementById('kith')!);
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
 }

@@ -26,13 +26,17 @@ worker.addEventListener('fetch', (event) => {
 interface ManifestEntry {
   file: string;
   css?: string[];
+  assets?: string[];
 }
 
 async function fill() {
   const files = Object.values((await (await fetch('/files.json')).json()) as Record<string, ManifestEntry>);
-  const names = new Set(files.flatMap((f) => [f.file, ...(f.css ?? [])]).filter((name) => name.startsWith('assets/')));
+  const names = new Set(
+    files.flatMap((f) => [f.file, ...(f.css ?? []), ...(f.assets ?? [])]).filter((name) => name.startsWith('assets/')),
+  );
   const cache = await caches.open(place);
-  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)/.test(name)); // Large, and needed only by location features.
+  // These files are large, and only location features and encryption need them. They are cached on first use.
+  const wanted = [...names].filter((name) => !/^assets\/(h3-js|towns)|\.wasm$/.test(name));
   await cache.addAll([page, ...wanted.map((name) => `/${name}`)]);
   for (const old of await cache.keys()) {
     const { pathname } = new URL(old.url);

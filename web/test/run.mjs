@@ -13,6 +13,7 @@ import './accounts.test.mjs';
 import './first-use.test.mjs';
 import './console.test.mjs';
 import './files.test.mjs';
+import './encryption.test.mjs';
 import './encryption-screens.test.mjs';
 import './location.test.mjs';
 import './map.test.mjs';

@@ -66,6 +66,7 @@ export class Server {
         ...[
           'tenants.demo.profile=dev',
           'tenants.demo.policy.link_previews=false', // Tests must not reach the internet.
+          'tenants.demo.policy.end_to_end_encryption=false', // Each page would compile 8 MB of WebAssembly.
           'storage.cache_bytes=16MiB',
           'storage.mem_table_bytes=8MiB',
           'storage.min_free_bytes=0',

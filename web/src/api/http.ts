@@ -1,7 +1,7 @@
 // HTTP transport for API calls. Used for sign-in and for users who are not yet allowed to open a
 // WebSocket.
 
-import { deviceInfo, toApiError, ApiError, type Method, type Reply, type Request } from './socket.ts';
+import { deviceInfo, localBackend, toApiError, ApiError, type Method, type Reply, type Request } from './socket.ts';
 import { saveSession, randomId, session, type Session } from './session.ts';
 import type { Installation, Tokens } from './types.gen.ts';
 
@@ -30,7 +30,15 @@ async function post<M extends Method>(
  * httpCall calls an API method as the signed-in user, refreshing an expired token once. It throws an
  * ApiError on failure or after a timeout of `within` ms.
  */
-export async function httpCall<M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> {
+export const httpCall = <M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> =>
+  (localBackend.route(method, request) as Promise<Reply<M>> | undefined) ?? httpCallServer(method, request, within);
+
+/** httpCallServer is like httpCall, but bypasses the local backend. Only the encryption engine may use it. */
+export async function httpCallServer<M extends Method>(
+  method: M,
+  request: Request<M>,
+  within?: number,
+): Promise<Reply<M>> {
   if (method.startsWith('SignIn.')) return post(method, request);
   return post(method, request, session()?.token, within).catch(async (no: ApiError) => {
     if (no.code !== 'unauthorized' || !canRefreshToken()) throw no;

@@ -18,8 +18,11 @@ export interface Problem {
   params?: Record<string, string>;
 }
 
-/** Retryable error codes. `lost` is set by the client when no response arrived. */
-const passing = new Set(['lost', 'exhausted', 'overloaded', 'unknown']);
+/**
+ * Retryable error codes. The client sets `lost` when no response arrived, and `blocked` when an encrypted chat
+ * cannot send yet.
+ */
+const passing = new Set(['lost', 'blocked', 'exhausted', 'overloaded', 'unknown']);
 
 /** ApiError is a failed request. Branch on `code` or `reason`; `message` is only for display. */
 export class ApiError extends Error {
@@ -196,8 +199,15 @@ export function disconnect() {
   client = undefined;
 }
 
-/** call invokes an API method over the WebSocket. It throws an ApiError on failure. */
-export async function call<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
+/** localBackend answers the calls that must not reach the server. `route` returns undefined for all others. */
+export const localBackend = { route: (_method: Method, _request: object): Promise<unknown> | undefined => undefined };
+
+/** call invokes an API method, normally over the WebSocket. It throws an ApiError on failure. */
+export const call = <M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> =>
+  (localBackend.route(method, request) as Promise<Reply<M>> | undefined) ?? callServer(method, request);
+
+/** callServer is like call, but bypasses the local backend. Only the encryption engine may use it. */
+export async function callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
   if (!client) throw new ApiError('lost', t.offline);
   try {
     if (!connected.value) await client.ready(timeouts.connection);
@@ -275,7 +285,7 @@ export function watchPerson(
   if (!hearer) return refused;
   const subscription = hearer.newSubscription(
     `p:${id}`,
-    conversation ? { data: { conversation_id: conversation } } : {},
+    conversation && conversation > 0 ? { data: { conversation_id: conversation } } : {}, // Secret chats have negative IDs.
   );
   subscription.on('subscribed', (s) => hear(s.data));
   subscription.on('publication', (p) => hear(p.data));

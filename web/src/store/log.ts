@@ -161,9 +161,10 @@ function says(log: Log, seq: number, body: Message['body']): Log {
       if (row.seq === seq)
         return {
           ...row,
-          body: body.revoked
-            ? body
-            : { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by },
+          body:
+            body.revoked || !row.body.reply_to
+              ? body
+              : { ...body, reply_to: row.body.reply_to, replied: row.body.replied, replied_by: row.body.replied_by },
         };
       if (row.body.reply_to === seq) return { ...row, body: { ...row.body, replied: body } };
       return row;

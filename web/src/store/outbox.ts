@@ -180,12 +180,36 @@ export const laneOf = ({ request }: OutboxItem) => request.to_conversation_id ??
 export const isProtective = (s: OutboxItem) =>
   /^(Privacy|Modes)\.|\.(Remove|SetSharing|SignOut|Withdraw)$|^Assistants\.Revoke/.test(s.method);
 
+/** The lanes of encrypted chats that cannot send. Their messages wait, but their other commands do not. */
+const blocked = new Set<unknown>();
+const isBlocked = (s: OutboxItem) => blocked.has(laneOf(s)) && /^Messages\.(Send|Edit)|^Reactions/.test(s.method);
+
+/** How long a blocked lane waits if resumeBlocked is not called, in ms. */
+const blockedRetry = 30_000;
+let blockedTimer: ReturnType<typeof setTimeout> | undefined;
+
+/** resumeBlocked retries the messages of all blocked lanes. */
+export function resumeBlocked() {
+  clearTimeout(blockedTimer);
+  blockedTimer = undefined;
+  blocked.clear();
+  driveAll();
+}
+
+/** block holds back an item that was not sent, and reports whether it did. */
+function block(item: OutboxItem): boolean {
+  blocked.add(laneOf(item));
+  blockedTimer ??= setTimeout(resumeBlocked, blockedRetry);
+  replace({ ...item, held: true, left: undefined });
+  return isBlocked(item);
+}
+
 /**
  * nextIn returns a lane's next sendable item. A forward also waits for earlier items in its source
  * conversation.
  */
 function nextIn(lane: unknown): OutboxItem | undefined {
-  const ready = outbox.value.filter((s) => !s.refused && !uploading(s));
+  const ready = outbox.value.filter((s) => !s.refused && !uploading(s) && !isBlocked(s));
   const next = ready.find((s) => laneOf(s) === lane);
   return next &&
     ready.find((s) => isProtective(s) || s.request.conversation_id === next.request.conversation_id) === next
@@ -275,7 +299,8 @@ async function drive(lane: unknown) {
     } catch (e) {
       const refused = e as ApiError;
       if (!refused.passing) markFailed(next, refused);
-      else await new Promise((resolve) => setTimeout(resolve, (wait = Math.min(wait * 2, 30_000))));
+      else if (refused.code !== 'blocked' || !block(next))
+        await new Promise((resolve) => setTimeout(resolve, (wait = Math.min(wait * 2, 30_000))));
     }
     driveAll(); // Other lanes may have been blocked on this item.
   }

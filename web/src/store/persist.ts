@@ -84,9 +84,13 @@ export const savedPlaces = {
   },
 };
 
-/** erase deletes the current user's database and saved places. */
-export function erase() {
+/** beforeErase holds functions that delete the user's other databases. */
+export const beforeErase = new Set<() => Promise<void>>();
+
+/** erase deletes all of the current user's data on this device. */
+export async function erase() {
   savedPlaces.put(undefined);
+  await Promise.all([...beforeErase].map((erase) => erase()));
   return eraseCache();
 }
 

@@ -4,6 +4,7 @@
 import { computed, signal, type Signal } from '@preact/signals';
 import type { PersonItem, ContactName } from '../api/types.gen.ts';
 import { dialogsIn, isMuted, isUnread, type Dialog } from './dialog.ts';
+import { isEncrypted } from './encrypted.ts';
 import { autosave } from './persist.ts';
 import { t } from '../i18n/index.ts';
 import { keepNewest, empty, type Log } from './log.ts';
@@ -42,7 +43,7 @@ export function updateDialog(conversation: number, how: (dialog: Dialog) => Dial
 const keptMessages = 50;
 
 const logs = new Map<number, Signal<Log>>();
-export const allLogs = () => logs.values();
+export const allLogs = () => logs.entries();
 
 /** log returns the signal with a conversation's latest cached messages. */
 export function log(conversation: number): Signal<Log> {
@@ -50,9 +51,11 @@ export function log(conversation: number): Signal<Log> {
   if (!there) {
     const fresh = (there = signal(empty));
     logs.set(conversation, fresh);
+    if (conversation < 0) return fresh; // A secret chat leaves no trace in the cache.
     autosave(`log:${conversation}`, () => {
       const newest = keepNewest(fresh.value, keptMessages);
-      return dialogs.peek().has(conversation) ? newest : empty; // Public chats are stored only after joining.
+      // Public chats are stored only after joining, and encrypted chats only by the engine.
+      return dialogs.peek().has(conversation) && !isEncrypted(conversation) ? newest : empty;
     });
   }
   return there;

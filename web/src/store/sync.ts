@@ -18,6 +18,17 @@ import { throttled } from '../api/throttle.ts';
 import { signOuts, type Session } from '../api/session.ts';
 import * as dialog from './dialog.ts';
 import {
+  encryption,
+  hasEngineStore,
+  isEncrypted,
+  isQuiet,
+  localDialogs,
+  markEncrypted,
+  withLocal,
+  withoutContent,
+  type LocalDialog,
+} from './encrypted.ts';
+import {
   applyEvent,
   beginsAfter,
   keepNewest,
@@ -59,6 +70,7 @@ export const hasSynced = () => Boolean(token.value);
 export async function startSync(session: Session) {
   me.value = session.user;
   openDatabase(session.tenant, session.user);
+  hasEngineStore();
   electWriter();
   signOuts.onmessage = ({ data }: MessageEvent<Session>) => {
     if (data.user !== session.user || data.tenant !== session.tenant) return;
@@ -77,7 +89,7 @@ export async function startSync(session: Session) {
   droppedCount.value = (kept.get('warned') as number | undefined) ?? 0;
   token.value = (kept.get('token') as string) ?? '';
   autosave('token', () => token.value);
-  autosave('dialogs', () => [...dialogs.value.values()]);
+  autosave('dialogs', () => [...dialogs.value.values()].filter((d) => d.conversation_id! > 0).map((d) => withLocal(d)));
   autosave('people', knownPeople);
   setPersonLoader((ids) => void fetchProfiles(ids));
   await restore(settled);
@@ -128,7 +140,10 @@ const listener: Listener = {
     void fetchProfiles(unknown.splice(0));
     for (const hear of hearers) hear({ type: 'Connected' });
   },
-  behind: () => scheduleSync(),
+  behind() {
+    scheduleSync();
+    encryption.behind();
+  },
 };
 
 /** SyncEvent is the value passed to onEvent listeners: a server event or a Connected notification. */
@@ -146,6 +161,8 @@ const tell = (event: Event, conversation?: number) => {
 
 /** happened applies a conversation event to its log and dialog, and notifies listeners. */
 function happened(conversation: number, event: Event) {
+  if (event.type === 'MessageSent' && event.body.content?.encrypted) markEncrypted(conversation);
+  if (isEncrypted(conversation)) return happenedEncrypted(conversation, event);
   if (running) meanwhile.push([conversation, event]);
   batch(() => {
     const there = log(conversation);
@@ -163,6 +180,50 @@ function happened(conversation: number, event: Event) {
   if (event.type === 'MessageEdited' && !event.body.message) doubtText(conversation, event.body.seq!);
   if (touchesList.has(event.type) || (event.type === 'Stub' && !dialogs.value.get(conversation)?.info?.large))
     scheduleSync(); // A Stub needs a sync to learn whether the user can see the post.
+}
+
+/** happenedEncrypted updates an encrypted conversation's dialog. Only the engine may change its log. */
+function happenedEncrypted(conversation: number, event: Event) {
+  encryption.hear(event, conversation);
+  const changesLog = /^Messages?(Sent|Edited|Revoked|Expired)$/.test(event.type);
+  const isNew = event.type === 'MessageSent' && !isQuiet(event);
+  const counted = isNew ? withoutContent(event) : ({ type: 'Hole', seq: event.seq, body: {} } as Event);
+  if (running) meanwhile.push([conversation, counted]);
+  updateDialog(conversation, (d) => withLocal(dialog.applyEvent(d, counted, me.value), localDialogs.get(conversation)));
+  if (!changesLog) tell(event, conversation);
+  if (touchesList.has(event.type)) scheduleSync();
+}
+
+/** applyDecrypted applies an event from the encryption engine to a log, and notifies listeners. */
+export function applyDecrypted(conversation: number, event: Event) {
+  changeLog(conversation, (part) =>
+    event.type === 'MessageSent' && part.rows.length && beginsAfter(part, event.seq)
+      ? part
+      : keepNewest(applyEvent(part, event), visited.has(conversation) ? Infinity : 4 * pageSize),
+  );
+  tell(event, conversation);
+}
+
+/** showLocalDialog shows the engine's state of a chat in the chat list. A secret chat without one is removed. */
+export function showLocalDialog(id: number, local: LocalDialog | undefined) {
+  if (local) localDialogs.set(id, local);
+  else localDialogs.delete(id);
+  const old = dialogs.value.get(id);
+  if (local?.dialog) {
+    const next = withLocal(local.dialog, local);
+    const { untold = 0 } = old ?? {};
+    dialogs.value = new Map(dialogs.value).set(id, dialog.readTo(next, untold, log(id).value, me.value));
+  } else if (old && id < 0) dropConversation(id);
+  else updateDialog(id, (d) => withLocal(d, local));
+}
+
+/** reloadLog reads an encrypted chat's latest messages again if it is open, and otherwise discards them. */
+export function reloadLog(id: number) {
+  if (!visited.has(id)) return replaceLog(id, empty);
+  call('Messages.History', { conversation_id: id, limit: pageSize }).then(
+    (page) => replaceLog(id, fromPage(page)),
+    () => {},
+  ); // The engine restarts after a failure, which reloads the log again.
 }
 
 /** Event types that trigger a sync of the chat list. */
@@ -284,7 +345,7 @@ async function pages() {
     const page = await call('Dialogs.Sync', { token: token.value, people: true });
     lost ||= Boolean(page.reset);
     for (const d of page.dialogs ?? [])
-      if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!)) await renew(d);
+      if ((d.reset || lost) && visited.has(d.dialog!.conversation_id!) && !d.dialog!.info?.encrypted) await renew(d);
     batch(() => {
       if (page.reset) reset();
       replacePeople(page.people);
@@ -314,13 +375,16 @@ async function firstScreen() {
   const page = await call('Dialogs.List', { pinned_first: true, people: true, limit: 30 });
   batch(() => {
     replacePeople(page.people);
-    dialogs.value = new Map((page.dialogs ?? []).map((d) => [d.conversation_id!, d]));
+    const listed = (page.dialogs ?? []).map((d) => withLocal(d, localDialogs.get(d.conversation_id!)));
+    dialogs.value = new Map([...secretChats(), ...listed.map((d) => [d.conversation_id!, d] as const)]);
   });
 }
 
+const secretChats = () => [...dialogs.value].filter(([id]) => id < 0);
+
 function reset() {
-  dialogs.value = new Map();
-  for (const log of allLogs()) log.value = empty;
+  dialogs.value = new Map(secretChats());
+  for (const [id, log] of allLogs()) if (!isEncrypted(id)) log.value = empty;
 }
 
 const settings: Record<string, 'hidden' | 'archived' | 'muted_until'> = {
@@ -344,9 +408,14 @@ function synced({ dialog: item, left, reset, more, through = 0, events = [], hid
   );
   dialogs.value = new Map(dialogs.value).set(
     id,
-    newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
+    withLocal(
+      newer.reduce((d, event) => dialog.applyEvent(d, event, me.value), item!),
+      localDialogs.get(id),
+    ),
   );
-  if (item!.info?.type !== 'TRIBE') {
+  if (isEncrypted(id)) {
+    if (reset || more || events.length) encryption.behind(); // In case its live events were missed.
+  } else if (item!.info?.type !== 'TRIBE') {
     // Tribes are skipped because their posts are always fetched on demand.
     if (reset || more) replaceLog(id, { ...fromPage({ events }), before: true });
     else changeLog(id, (part) => events.reduce(applyEvent, part));
@@ -371,6 +440,7 @@ function settled(sent: OutboxItem, reply: unknown) {
     !content ||
     !conversation ||
     !dialogs.value.has(conversation) ||
+    isEncrypted(conversation) ||
     dialogs.value.get(conversation)!.info?.type === 'TRIBE'
   )
     return; // Comments and tribe posts are not cached in logs.

@@ -1,6 +1,6 @@
 // The interface of the encryption engine. See docs/encryption-protocol.md for the protocol.
 
-import type { Content, DialogItem, Event, MessageSent } from '../../api/types.gen.ts';
+import type { Content, DialogItem, Draft, Event, MessageSent } from '../../api/types.gen.ts';
 
 /**
  * DeviceState says whether this device can use encryption. `unavailable` means that the tenant or the browser
@@ -27,7 +27,20 @@ export interface ChatState {
   draft?: Draft;
 }
 
-export type Draft = NonNullable<DialogItem['draft']>;
+/** Update reports what has changed since the previous one. */
+export interface Update {
+  device: DeviceState;
+  encryptDirects: boolean;
+  /** A chat without a state has been removed. */
+  chats: (readonly [id: number, state: ChatState | undefined])[];
+  trust: [user: string, trust: Trust][];
+  /** Decrypted events, in the form that the server uses for unencrypted conversations. */
+  events: [chat: number, event: Event][];
+  /** The chats whose history must be read again. */
+  reloaded: number[];
+  /** The device has connected, so sends that were blocked should be retried. */
+  resumed: boolean;
+}
 
 /** Trust is the status of another user's identity. A `changed` identity blocks sending until it is accepted. */
 export type Trust = 'unverified' | 'verified' | 'changed';
