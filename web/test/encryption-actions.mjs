@@ -1,14 +1,23 @@
 // What users do on the encryption screens. The tests and the screenshots share these steps.
 
 import { readFile } from 'node:fs/promises';
+import { useEncryption } from './encryption-fixture.mjs';
 
 export const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
 export const sheet = (person) => person.page.getByRole('dialog');
 
 export const goes = (person, hash) => person.page.evaluate((hash) => location.assign(hash), hash);
 
+/** twoUsers starts a server that offers encryption, and signs in Ann and Bob. */
+export async function twoUsers(fixture) {
+  await useEncryption(fixture);
+  const users = [await fixture.person('Ann'), await fixture.person('Bob')];
+  await Promise.all(users.map(isReady));
+  return users;
+}
+
 /** isReady waits until a user's browser has published its keys. */
-export async function isReady(person) {
+async function isReady(person) {
   await goes(person, '#/settings/encryption');
   await button(person.page, 'Show Recovery key').waitFor();
   await goes(person, '#/');

@@ -14,11 +14,11 @@ import {
   downloads,
   fillsGroupForm,
   goes,
-  isReady,
   picksFiles,
   setsTimer,
   sheet,
   showsLinkCode,
+  twoUsers,
 } from './encryption-actions.mjs';
 import { until } from './fixture.mjs';
 import { sampleAudio, sampleImage, sampleVideo } from './samples.mjs';
@@ -38,12 +38,6 @@ const imageWidths = (part) =>
 async function isAccessible({ page }) {
   if (!(await page.evaluate(() => Boolean(globalThis.axe)))) await page.evaluate(await readFile(axe, 'utf8'));
   assert.deepEqual(await page.evaluate(accessibilityViolations), []);
-}
-
-async function twoUsers(fixture) {
-  const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
-  await Promise.all([isReady(ann), isReady(bob)]);
-  return [ann, bob];
 }
 
 browserTest(

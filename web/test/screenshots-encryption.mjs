@@ -10,11 +10,11 @@ import {
   createsGroup,
   fillsGroupForm,
   goes,
-  isReady,
   picksFiles,
   setsTimer,
   sheet,
   showsLinkCode,
+  twoUsers,
 } from './encryption-actions.mjs';
 import { Fixture } from './fixture.mjs';
 import { sampleImage } from './samples.mjs';
@@ -29,8 +29,7 @@ export async function showEncryption(folder, views) {
     await page.setViewportSize(views.desktop.viewport);
   };
   const fixture = new Fixture();
-  const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
-  await Promise.all([isReady(ann), isReady(bob)]);
+  const [ann, bob] = await twoUsers(fixture);
   await fixture.direct(ann, bob);
   await showSecretChat(ann, bob, capture);
   await fillsGroupForm(ann, 'Board');

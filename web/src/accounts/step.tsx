@@ -63,7 +63,7 @@ export function errorMessage(no: unknown): string {
   if (!(no instanceof ApiError)) return strings.noPasskey; // Other errors come from the passkey dialog.
   return (
     { lost: strings.tryAgain, expired: strings.tooLate }[no.code] ??
-    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${strings.fullStop}`
+    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
   );
 }
 

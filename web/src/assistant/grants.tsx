@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected } from '../api/socket.ts';
 import type { AssistantItem, Grant, GrantRequest } from '../api/types.gen.ts';
 import { titleOf } from '../dialogs/list.tsx';
-import { isEncrypted } from '../encryption/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';

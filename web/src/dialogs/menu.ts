@@ -1,11 +1,12 @@
 // The context menu of a chat list row.
 
 import { openMissed } from '../catchup/entry.ts';
-import { canStartSecretChat, isEncrypted, loadSecretActions } from '../encryption/entry.tsx';
+import { canStartSecretChat, loadSecretActions } from '../encryption/entry.tsx';
 import { isSecret } from '../encryption/state.ts';
 import { canBeInFolder } from '../folders/rules.ts';
 import { loadFolderSheets } from '../folders/state.ts';
 import { isAssistant, isMuted, isSaved, isUnread, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { enqueue } from '../store/outbox.ts';
 import { updateDialog, chats, person } from '../store/state.ts';
 import { serverNow } from '../store/time.ts';

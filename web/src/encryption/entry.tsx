@@ -1,15 +1,12 @@
-// Entry points for the encryption screens. Only this file and state.ts are in the initial bundle.
+// Entry points for the encryption screens. This file is in the initial bundle.
 
 import { computed, effect } from '@preact/signals';
 import { t } from '../i18n/index.ts';
 import { isAssistant, type Dialog } from '../store/dialog.ts';
-import { dialog, dialogs, person } from '../store/state.ts';
+import { isEncrypted } from '../store/encrypted.ts';
+import { dialogs, person } from '../store/state.ts';
 import { Icon } from '../ui/icons.tsx';
-import { chatStates, deviceState, isSecret } from './state.ts';
-
-/** isEncrypted reports whether a chat is encrypted or secret. The device remembers this, whatever the server says. */
-export const isEncrypted = (conversation = 0) =>
-  isSecret(conversation) || chatStates.value.has(conversation) || Boolean(dialog(conversation)?.info?.encrypted);
+import { deviceState, isSecret } from './state.ts';
 
 export const hasEncryptedChats = computed(() => [...dialogs.value.keys()].some(isEncrypted));
 

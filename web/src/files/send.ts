@@ -5,7 +5,7 @@ import { httpCall } from '../api/http.ts';
 import type { Method, Request } from '../api/socket.ts';
 import { randomId } from '../api/session.ts';
 import type { AlbumItem, Content } from '../api/types.gen.ts';
-import { isEncrypted } from '../encryption/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { confirm } from '../ui/sheet.tsx';
 import { setDraft, draftIn, saveDraft } from '../messages/drafts.ts';
 import { load, save } from '../store/persist.ts';

@@ -2,8 +2,8 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import { titleOf } from '../dialogs/list.tsx';
-import { isEncrypted } from '../encryption/entry.tsx';
 import { isSecret } from '../encryption/state.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Select, Rows } from '../ui/rows.tsx';

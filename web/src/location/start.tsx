@@ -4,7 +4,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call, connected, ApiError } from '../api/socket.ts';
-import { isEncrypted } from '../encryption/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Select, RowLabel, Rows } from '../ui/rows.tsx';
 import { closeSheet, Sheet } from '../ui/sheet.tsx';

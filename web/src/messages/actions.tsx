@@ -1,7 +1,7 @@
 // The message context menu and its permission checks.
 
-import { isEncrypted } from '../encryption/entry.tsx';
 import { isSaved, moderates, rank, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import { without } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';

@@ -1,10 +1,10 @@
 // The composer's attachment menu.
 
 import { h } from 'preact';
-import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
 import { pickFiles } from '../files/picker.ts';
 import { pickSticker } from '../stickers/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { menuPosition, openMenu } from '../ui/menu.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';

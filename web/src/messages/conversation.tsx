@@ -2,9 +2,10 @@
 
 import { useEffect } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
-import { isEncrypted, loadChatScreens, Lock } from '../encryption/entry.tsx';
-import { chatStates, deviceState } from '../encryption/state.ts';
+import { loadChatScreens, Lock } from '../encryption/entry.tsx';
+import { chatStates, deviceState, isSecret } from '../encryption/state.ts';
 import type { Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { nameOf, person } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
@@ -92,7 +93,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
           {t.isProtected}
         </p>
       )}
-      {seconds ? (
+      {seconds && !isSecret(conversation) ? (
         <p class="kept small soft" aria-live="polite">
           <Icon name="hourglass" small />
           {t.deletesAfter(formatDuration(seconds))}

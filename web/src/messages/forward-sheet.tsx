@@ -1,8 +1,8 @@
 // The sheet for forwarding messages to one or more chats.
 
 import { useSignal } from '@preact/signals';
-import { isEncrypted } from '../encryption/entry.tsx';
 import { isSaved, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';

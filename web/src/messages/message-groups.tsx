@@ -4,8 +4,9 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '../api/types.gen.ts';
-import { isEncrypted, loadChatScreens } from '../encryption/entry.tsx';
+import { loadChatScreens } from '../encryption/entry.tsx';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';

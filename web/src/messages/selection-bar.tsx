@@ -1,8 +1,8 @@
 // The toolbar that replaces the composer while messages are selected.
 
 import { useEffect } from 'preact/hooks';
-import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';

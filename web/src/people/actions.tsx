@@ -3,8 +3,9 @@
 import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import { directWith } from '../dialogs/direct.ts';
-import { canStartSecretChat, isEncrypted, loadSecretActions } from '../encryption/entry.tsx';
+import { canStartSecretChat, loadSecretActions } from '../encryption/entry.tsx';
 import { trust } from '../encryption/state.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Switch } from '../ui/rows.tsx';

@@ -4,7 +4,7 @@ import { computed, effect, signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage, SearchMessagesResponse, SearchFilter } from '../api/types.gen.ts';
-import { isEncrypted } from '../encryption/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { dialog, replacePeople } from '../store/state.ts';
 import { onEvent, type SyncEvent } from '../store/sync.ts';
 import { serverNow } from '../store/time.ts';

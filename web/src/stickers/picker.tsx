@@ -2,8 +2,8 @@
 
 import { connected } from '../api/socket.ts';
 import type { Sticker, StickerPack } from '../api/types.gen.ts';
-import { isEncrypted } from '../encryption/entry.tsx';
 import { t } from '../i18n/all.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuPosition } from '../ui/menu.tsx';
 import { StickerImage, useNearViewport } from './image.tsx';

@@ -2,8 +2,8 @@
 // initial bundle.
 
 import { signal } from '@preact/signals';
-import { isEncrypted } from '../encryption/entry.tsx';
 import type { Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { load } from '../store/persist.ts';
 import type { Message } from '../store/log.ts';
 import { userResource } from '../store/resource.ts';

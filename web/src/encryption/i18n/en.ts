@@ -7,7 +7,7 @@ export const en = {
   encryption: 'End-to-end encryption',
   encryptedFacts: [
     'Only the people in this chat can read its messages',
-    'Messages are stored on your devices, not on the server',
+    'Messages stay on your devices. The server erases them after delivery',
     'A new device shows only new messages, unless you restore a backup',
   ],
   secretFacts: [
@@ -19,7 +19,8 @@ export const en = {
   unavailable:
     'The server can’t read this chat, so polls, pins, forwarding, scheduling, link previews, translation and assistants don’t work here. Files can be downloaded for 30 days.',
   waits: {
-    pending: (name: string) => `Waiting for ${name} to come online…`,
+    pending: (name: string) =>
+      `Waiting for ${name} to come online. The chat starts only if they accept messages from you.`,
     no_device: (name: string) => `${name} hasn’t set up encryption yet. Your messages will be sent when they do.`,
     mailbox_full: (name: string) => `${name} can’t receive more messages right now. Yours will be sent later.`,
   },

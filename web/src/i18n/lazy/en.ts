@@ -124,7 +124,8 @@ export const en = {
   signOutEncrypted:
     'Encrypted messages on this device will be deleted. To use encryption after you sign in again, you’ll need your recovery key or another linked device.',
   encryptGroup: 'End-to-end encryption',
-  encryptGroupSays: 'Up to 100 members. New members can’t see earlier messages. You can’t change this later.',
+  encryptGroupSays:
+    'Up to 100 members. New members can’t see earlier messages. The name and photo aren’t encrypted. You can’t change this later.',
   signOutHereSays: 'Your data will be removed from this device. Your chats stay on the server.',
   wouldBeLost: plural('en', {
     one: '# unsent item will be lost.',

@@ -101,7 +101,7 @@ export const zh: LazyStrings = {
   signOutUnheard: '当前未联网，此设备仍会留在设备列表中，正在共享的内容也仍然可见。',
   signOutEncrypted: '此设备上的加密消息将被删除。重新登录后，需要恢复密钥或另一台已关联的设备才能使用加密。',
   encryptGroup: '端到端加密',
-  encryptGroupSays: '最多 100 名成员。新成员看不到之前的消息。此设置以后无法更改。',
+  encryptGroupSays: '最多 100 名成员。新成员看不到之前的消息。群名称和头像不加密。此设置以后无法更改。',
   signOutHereSays: '本机数据将被清除，聊天记录仍保留在服务器上。',
   wouldBeLost: count('有 # 项尚未发送的内容会丢失。'),
   keptSays: '最近的聊天会缓存在本机，方便离线查看。',
