@@ -14,7 +14,7 @@ import (
 // script compresses well.
 var script = strings.Repeat("render('hello');\n", 500)
 
-// withPage starts a Server with a page of three files.
+// withPage starts a Server with a page of five files.
 func withPage(t *testing.T) *fixture {
 	t.Helper()
 	fx := prepare(t, nil)
@@ -23,6 +23,9 @@ func withPage(t *testing.T) *fixture {
 		"index.html":          {Data: []byte("<p>GET /v1/ lists the methods.")},
 		"worker.js":           {Data: []byte(script)},
 		"assets/main-7aF3.js": {Data: []byte(script)},
+
+		"assets/encryption-worker-9c.js": {Data: []byte(script)},
+		"assets/crypto-4d.wasm":          {Data: []byte(script)},
 	}, MapConfig{})
 	if err != nil {
 		t.Fatal(err)
@@ -84,6 +87,24 @@ func TestStatic_CacheHeaders(t *testing.T) {
 	}
 	resp, body := fx.get(t, http.MethodGet, "/index.html")
 	wantProblem(t, resp, body, http.StatusNotFound, "unsupported")
+}
+
+func TestStatic_OnlyEncryptionWorkerMayCompileWasm(t *testing.T) {
+	t.Parallel()
+	fx := withPage(t)
+	for path, want := range map[string]bool{
+		"/":                               false,
+		"/worker.js":                      false,
+		"/assets/main-7aF3.js":            false,
+		"/assets/crypto-4d.wasm":          false,
+		"/assets/encryption-worker-9c.js": true,
+	} {
+		resp, _ := fx.get(t, http.MethodGet, path)
+		policies := resp.Header.Values("Content-Security-Policy")
+		if len(policies) != 1 || strings.Contains(policies[0], "'wasm-unsafe-eval'") != want {
+			t.Errorf("%s: the policies are %q, want one with wasm-unsafe-eval = %v", path, policies, want)
+		}
+	}
 }
 
 func TestStatic_Compression(t *testing.T) {

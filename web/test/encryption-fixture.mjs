@@ -34,7 +34,7 @@ export async function engine(person, method, ...args) {
       }),
     [engineName(person), method, args],
   );
-  if (failure) throw Object.assign(new Error(failure.reason || failure.code), failure);
+  if (failure) throw new Error(failure.reason || failure.code);
   return value;
 }
 

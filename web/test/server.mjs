@@ -24,9 +24,11 @@ export class Server {
     return Server.startIn(undefined, settings);
   }
 
-  /** startIn is like start, in the folder of a server that has ended. */
-  static async startIn(folder, settings) {
-    const server = await Server.#run((dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`], settings, folder);
+  /** startIn is like start, in the folder of a server that has ended. By default, it picks a free port. */
+  static async startIn(folder, settings, port = 0) {
+    const command = (dir) => ['serve', '--json', `--data-dir=${join(dir, 'data')}`];
+    const server = await Server.#run(command, settings, folder, port);
+    server.settings = settings;
     const ready = JSON.parse(await server.#says(/^{.*/));
     server.port = Number(new URL(ready.http).port);
     server.internal = new URL(ready.internal).host;
@@ -53,14 +55,14 @@ export class Server {
     return server;
   }
 
-  static async #run(command, settings, folder) {
+  static async #run(command, settings, folder, port = 0) {
     const server = new Server();
     server.dir = folder ?? (await mkdtemp(join(tmpdir(), 'kith-web-')));
     server.process = spawn(
       binary,
       [
         ...command(server.dir),
-        '--listen-ws=127.0.0.1:0',
+        `--listen-ws=127.0.0.1:${port}`,
         '--listen-internal=127.0.0.1:0',
         '--set=log.level=warn',
         ...[
@@ -110,6 +112,15 @@ export class Server {
     this.agent.destroy();
     await rm(this.dir, { recursive: true });
     if (code !== 0) throw new Error(`the server ended with code ${code}`);
+  }
+
+  /** killAndRestart kills the server without warning, and starts it again on the same port. */
+  async killAndRestart() {
+    this.process.kill('SIGKILL');
+    await this.ended;
+    this.agent.destroy();
+    const { process, ended, internal } = await Server.startIn(this.dir, this.settings, this.port);
+    Object.assign(this, { process, ended, internal });
   }
 
   /** token signs somebody in, like `kith token`. more are further claims. */

@@ -33,7 +33,7 @@ async function post<M extends Method>(
 export const httpCall = <M extends Method>(method: M, request: Request<M>, within?: number): Promise<Reply<M>> =>
   (localBackend.route(method, request) as Promise<Reply<M>> | undefined) ?? httpCallServer(method, request, within);
 
-/** httpCallServer is like httpCall, but bypasses the local backend. Only the encryption engine may use it. */
+/** httpCallServer is like httpCall, but bypasses the local backend. Only encryption/ may use it. */
 export async function httpCallServer<M extends Method>(
   method: M,
   request: Request<M>,

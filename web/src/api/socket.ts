@@ -206,7 +206,7 @@ export const localBackend = { route: (_method: Method, _request: object): Promis
 export const call = <M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> =>
   (localBackend.route(method, request) as Promise<Reply<M>> | undefined) ?? callServer(method, request);
 
-/** callServer is like call, but bypasses the local backend. Only the encryption engine may use it. */
+/** callServer is like call, but bypasses the local backend. Only encryption/ may use it. */
 export async function callServer<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> {
   if (!client) throw new ApiError('lost', t.offline);
   try {

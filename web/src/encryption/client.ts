@@ -1,6 +1,6 @@
 // Connects this tab to the encryption engine, and copies the engine's state into the page's.
 
-import { batch, effect } from '@preact/signals';
+import { batch, computed, effect } from '@preact/signals';
 import { randomId } from '../api/session.ts';
 import { ApiError } from '../api/socket.ts';
 import { t } from '../i18n/index.ts';
@@ -85,6 +85,10 @@ effect(() => {
     invoke('call', ['Receipts.MarkRead', { conversation_id, seq }]).catch(() => {}); // read-marker.ts retries.
   }
 });
+
+// Local history is the only copy, so ask the browser not to evict it. Some browsers show a prompt.
+const hasChats = computed(() => chatStates.value.size > 0);
+effect(() => void (hasChats.value && navigator.storage?.persist?.().catch(() => {})));
 
 markEncrypted();
 if (!encryption.erased) void host(engineName());

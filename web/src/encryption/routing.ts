@@ -1,7 +1,7 @@
 // Decides which API calls for encrypted chats may reach the server. This module is in the initial bundle, so
 // the rules apply before the engine has loaded.
 
-import { call, connected, localBackend } from '../api/socket.ts';
+import { call, callServer, connected, localBackend } from '../api/socket.ts';
 import { hasEngineStore, isEncrypted } from '../store/encrypted.ts';
 import { onEvent } from '../store/sync.ts';
 import { deviceState, invoke, isSecret, isSupported } from './state.ts';
@@ -9,6 +9,9 @@ import { deviceState, invoke, isSecret, isSupported } from './state.ts';
 /** contentFree matches the methods that the server handles for encrypted conversations. */
 const contentFree =
   /^(Groups|Receipts|Typing|Directs|Modes|Folders|Push|People|Profiles|Reports|Encryption)\.|^Dialogs\.(?!SetDraft)|^Messages\.(Revoke|Delete|ClearHistory)$|^Timers\.(Set)?AutoDelete$|^Search\.Members$/;
+
+/** These methods also apply to local history, which can be older than the server's. */
+const deletesForMe = /^Messages\.(Delete|ClearHistory)$/;
 
 /** In these methods, a conversation only shows how the caller knows another user. */
 const aboutPeople = /^(People\.|Profiles\.|Directs\.Open)/;
@@ -24,6 +27,8 @@ export function route(method: string, request: { conversation_id?: number; to_co
   const { conversation_id, ...rest } = request;
   if (isSecret(conversation_id) && aboutPeople.test(method)) return call(method as 'People.Get', rest as never);
   const encrypted = isEncrypted(conversation_id) || isEncrypted(request.to_conversation_id);
+  if (encrypted && !isSecret(conversation_id) && deletesForMe.test(method) && isSupported())
+    return invoke('hide', [request]).then(() => callServer(method as 'Messages.Delete', request as never));
   if (!namesSecretChat(request) && (!encrypted || contentFree.test(method))) return undefined;
   return invoke('call', [method, request]); // The engine refuses the methods that it does not implement.
 }

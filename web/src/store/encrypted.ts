@@ -24,8 +24,10 @@ export const encryption = {
   erased: false,
 };
 
+let name = '';
+
 /** engineName names the engine's database, lock and channel. */
-export const engineName = () => `${storageKey()}/encryption/${session()?.device}`;
+export const engineName = () => (name ||= `${storageKey()}/encryption/${session()?.device}`);
 
 /** The conversations that were ever encrypted. They stay so, whatever the server says later. */
 const known = new Set<number>();
@@ -76,14 +78,21 @@ export function withLocal(d: Dialog, local?: LocalDialog): Dialog {
   };
 }
 
+/** deleteDatabase does not wait for other tabs. The browser finishes the deletion once they close the database. */
+const deleteDatabase = (name: string) =>
+  new Promise((resolve) => {
+    const request = indexedDB.deleteDatabase(name);
+    request.onsuccess = request.onerror = request.onblocked = resolve;
+  });
+
 beforeErase.add(async () => {
-  const name = engineName();
   encryption.erased = true;
   encryption.stop();
   try {
     localStorage.removeItem(knownKey());
     const all = (await indexedDB.databases?.()) ?? [{ name }];
-    for (const db of all) if (db.name?.startsWith(`${storageKey()}/encryption/`)) indexedDB.deleteDatabase(db.name);
+    const own = all.filter((db) => db.name?.startsWith(`${storageKey()}/encryption/`));
+    await Promise.all(own.map((db) => deleteDatabase(db.name!)));
   } catch {
     /* Storage is blocked, so there is nothing to delete. */
   }

@@ -4,7 +4,7 @@ import type { Listener } from '../api/socket.ts';
 import { backOff, throttled } from '../api/throttle.ts';
 import { fromPage, type Log } from './log.ts';
 import { enqueue } from './outbox.ts';
-import { log } from './state.ts';
+import { dialog, log } from './state.ts';
 import { scheduleSync, startSync, trackConversation } from './sync.ts';
 
 const replies = vi.hoisted(() => ({}) as Record<string, object>);
@@ -17,6 +17,8 @@ vi.mock('../api/socket.ts', () => ({
 }));
 vi.mock('../api/session.ts', () => ({ signOuts: {}, randomId: () => String(Math.random()) }));
 vi.mock('./persist.ts', () => ({
+  beforeErase: new Set(),
+  storageKey: () => '',
   openDatabase() {},
   electWriter() {},
   autosave() {},
@@ -53,6 +55,27 @@ test('after a recovery of the server, the open chat has its messages, and a repe
     await enqueue('Messages.Send', { conversation_id: 2, content: {} });
   }
   expect(seqs(2)).toEqual([9]);
+});
+
+test('the server cannot put text into an encrypted chat, even if it stops calling the chat encrypted', async () => {
+  const text = (seq: number) => ({
+    type: 'MessageSent',
+    seq,
+    by: 'bob',
+    body: { content: { text: { text: 'forged' } } },
+  });
+  for (const [head, encrypted] of [
+    [1, true],
+    [2, false],
+  ] as const) {
+    const item = { conversation_id: 9, info: { encrypted }, state: { head, last: text(head) } };
+    synced.push({ token: 'new', dialogs: [{ dialog: item, events: [text(head)], through: head }] });
+    scheduleSync();
+    await vi.waitFor(() => expect(dialog(9)?.state?.head).toBe(head));
+  }
+  (replies.listener as Listener).event('c:9', text(3) as never);
+  expect(dialog(9)).toMatchObject({ info: { encrypted: true }, state: { head: 3, unread: 1 } });
+  expect(JSON.stringify([dialog(9), log(9).value])).not.toContain('forged');
 });
 
 test('a flood in a chat that is not open fills neither the memory nor the line of questions', async () => {

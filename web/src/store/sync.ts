@@ -220,10 +220,12 @@ export function showLocalDialog(id: number, local: LocalDialog | undefined) {
 /** reloadLog reads an encrypted chat's latest messages again if it is open, and otherwise discards them. */
 export function reloadLog(id: number) {
   if (!visited.has(id)) return replaceLog(id, empty);
-  call('Messages.History', { conversation_id: id, limit: pageSize }).then(
-    (page) => replaceLog(id, fromPage(page)),
-    () => {},
-  ); // The engine restarts after a failure, which reloads the log again.
+  const during: Event[] = [];
+  const stop = onEvent((event) => event.conversation === id && during.push(event as Event));
+  call('Messages.History', { conversation_id: id, limit: pageSize })
+    .then((page) => replaceLog(id, during.reduce(applyEvent, fromPage(page))))
+    .catch(() => {}) // The engine restarts after a failure, which reloads the log again.
+    .finally(stop);
 }
 
 /** Event types that trigger a sync of the chat list. */

@@ -1,13 +1,13 @@
 // The encryption engine. It depends only on IndexedDB, Web Crypto and the transport that it is given. At most
 // one engine may use a store at a time.
 
-import type { Event } from '../../api/types.gen.ts';
+import type { Event, MessagesHidden } from '../../api/types.gen.ts';
 import { approveLink, checkAccount, holdsIdentity, link, recoveryKeyOf, requestLink, setIdentity } from './account.ts';
 import type { EngineApi, FileKey, Safety, SearchQuery, Trust, Update } from './api.ts';
 import { exportHistory, importHistory, sealData, unsealData } from './backup.ts';
 import { Context, isSecretChat, noChanges, type Chat, type Method, type Peer, type Transport } from './context.ts';
 import { safetyNumber } from './crypto.ts';
-import { EngineError, ignoreRefusal, StorageError } from './errors.ts';
+import { EngineError, ignoreRefusal, FatalError } from './errors.ts';
 import { expire, fileKey, registerFile, scheduleFileDeletion } from './history.ts';
 import { day, Jobs } from './jobs.ts';
 import { readMailbox, scheduleMailbox } from './mailbox.ts';
@@ -37,6 +37,7 @@ const trustOf = ({ changed, verified }: Peer): Trust => (changed ? 'changed' : v
 export class Engine implements EngineApi {
   readonly #ctx: Context;
   readonly #options: EngineOptions;
+  #updates = 0;
 
   private constructor(store: Store, options: EngineOptions) {
     this.#options = options;
@@ -45,7 +46,7 @@ export class Engine implements EngineApi {
       me: options.user,
       store,
       jobs: new Jobs(commit, (error) => {
-        if (error instanceof StorageError || error instanceof WebAssembly.RuntimeError) options.crashed(error);
+        if (error instanceof FatalError || error instanceof WebAssembly.RuntimeError) options.crashed(error);
         else if (!(error instanceof EngineError)) console.error('encryption:', error);
       }),
       call: (method, request) => commit().then(() => options.transport(method, request)),
@@ -60,7 +61,7 @@ export class Engine implements EngineApi {
 
   /** open loads the stored state. It needs no connection; call `connected` once there is one. */
   static async open(options: EngineOptions): Promise<Engine> {
-    const store = await Store.open(options.name, () => options.crashed(new StorageError('the database was deleted')));
+    const store = await Store.open(options.name, () => options.crashed(new FatalError('the database was deleted')));
     const engine = new Engine(store, options);
     const ctx = engine.#ctx;
     ctx.account = await store.get('account');
@@ -77,7 +78,9 @@ export class Engine implements EngineApi {
     const { changes } = ctx;
     if (!changes.device && !changes.resumed && !changes.chats.size && !changes.peers.size) return;
     ctx.changes = noChanges();
-    this.#options.update(await this.#describe(changes));
+    const update = await this.#describe(changes);
+    this.#updates++;
+    this.#options.update(update);
   }
 
   async #describe({ chats, peers, events, reloaded, resumed }: Context['changes']): Promise<Update> {
@@ -94,11 +97,13 @@ export class Engine implements EngineApi {
     };
   }
 
-  /** snapshot returns the whole state as an update. */
-  snapshot(): Promise<Update> {
+  /** snapshot returns the whole state. It does not wait for jobs, so it starts again if one overtakes it. */
+  async snapshot(): Promise<Update> {
     const { chats, peers } = this.#ctx;
     const ids = new Set(chats.keys());
-    return this.#describe({ ...noChanges(), chats: ids, peers: new Set(peers.keys()), reloaded: ids });
+    const before = this.#updates;
+    const all = await this.#describe({ ...noChanges(), chats: ids, peers: new Set(peers.keys()), reloaded: ids });
+    return before === this.#updates ? all : this.snapshot();
   }
 
   async #checkAccount() {
@@ -141,17 +146,19 @@ export class Engine implements EngineApi {
       if (chat) this.#rosterChanged(chat);
       ctx.jobs.retryNow();
     } else if (event.type === 'MessagesHidden') {
-      const hidden = ctx.chats.get(event.body.conversation_id ?? 0);
-      if (hidden) this.#runOrSync(() => hide(ctx, hidden, event.body.seqs, event.body.through));
+      this.hide(event.body).catch(() => scheduleSync(ctx));
     } else if (chat && event.seq) {
-      this.#runOrSync(() => receiveEvent(ctx, readyOlm(ctx), chat, event as Event & { seq: number }));
+      const stored = event as Event & { seq: number };
+      this.#run(() => receiveEvent(ctx, readyOlm(ctx), chat, stored)).catch(() => scheduleSync(ctx));
     } else if (event.type === 'DialogJoined' || event.type === 'DialogLeft' || (conversation && event.seq)) {
       scheduleSync(ctx);
     }
   }
 
-  #runOrSync(work: () => Promise<unknown>) {
-    this.#ctx.jobs.run(work).catch(() => scheduleSync(this.#ctx));
+  /** hide deletes messages from this device. Unlike the server, it also knows those whose record has expired. */
+  async hide({ conversation_id = 0, seqs, through }: MessagesHidden) {
+    const chat = this.#ctx.chats.get(conversation_id);
+    if (chat) await this.#run((ctx) => hide(ctx, chat, seqs, through));
   }
 
   /** checkIdentity does not publish, so that two browsers with one device ID do not keep replacing each other. */

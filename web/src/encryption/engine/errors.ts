@@ -13,8 +13,8 @@ export class EngineError extends Error {
   }
 }
 
-/** StorageError means that memory and storage may disagree, so the engine must be restarted. */
-export class StorageError extends Error {}
+/** FatalError means that the engine must be restarted, for example because memory and storage may disagree. */
+export class FatalError extends Error {}
 
 export const hasReason = (error: unknown, reason: string) => error instanceof EngineError && error.reason === reason;
 

@@ -4,7 +4,8 @@ import * as sdk from '@matrix-org/matrix-sdk-crypto-wasm';
 import type { OutgoingEnvelope, Prekey, PublishKeysResponse, UserKeys } from '../../api/types.gen.ts';
 import type { Account, Context, Device } from './context.ts';
 import { base64, fromBase64, matrixId, parseJson, randomId, seal } from './crypto.ts';
-import { EngineError } from './errors.ts';
+import { EngineError, FatalError } from './errors.ts';
+import { second } from './jobs.ts';
 import { megolmEvent, olmEvent, parse, publicKeyOf, type OlmEvent } from './payload.ts';
 
 /** The server's limits for one request. `bytes` leaves room for the fields around the envelopes. */
@@ -44,9 +45,15 @@ export function batches<T>(items: readonly T[]): T[][] {
   return groups;
 }
 
+/** loadLibrary fetches the WebAssembly module. The library never tries again after a failure. */
+const loadLibrary = () =>
+  sdk.initAsync().catch((error) => {
+    throw new FatalError(String(error));
+  });
+
 /** createIdentity returns new cross-signing keys: the public ones as JSON, and the private ones. */
 export async function createIdentity(user: string) {
-  await sdk.initAsync();
+  await loadLibrary();
   const machine = await sdk.OlmMachine.initialize(new sdk.UserId(await matrixId(user)), new sdk.DeviceId('setup'));
   const keys = JSON.parse((await machine.bootstrapCrossSigning(true)).uploadSigningKeysRequest.body);
   const secret = (await machine.exportCrossSigningKeys())!;
@@ -82,7 +89,7 @@ export class Olm {
   }
 
   static async open(ctx: Context, account: Account): Promise<Olm> {
-    await sdk.initAsync();
+    await loadLibrary();
     const store = await sdk.StoreHandle.openWithKey(
       `${ctx.store.name}/${account.address}`,
       fromBase64(account.storeKey),
@@ -174,7 +181,7 @@ export class Olm {
     const own = users.find((keys) => keys.user_id === ctx.me);
     if (own && publicKeyOf(own.master_key) !== publicKeyOf(this.account.identity.master_key)) {
       // The library would trust the devices of this other identity.
-      ctx.jobs.schedule('account', ctx.tasks.account);
+      ctx.jobs.schedule('account', ctx.tasks.account, second);
       throw new EngineError('lost');
     }
     const reply: ByDevice<unknown> = { device_keys: {}, master_keys: {}, self_signing_keys: {}, user_signing_keys: {} };
@@ -310,9 +317,10 @@ export class Olm {
     if (result instanceof sdk.UTDToDeviceEvent) return 'failed';
     if (!(result instanceof sdk.DecryptedToDeviceEvent)) return undefined;
     const info = result.encryptionInfo;
-    const address = info.senderDevice?.toString();
+    const address = info.senderDevice?.toString() ?? '';
     const event = parse(olmEvent, parseJson(result.rawEvent));
-    if (!event || !address || info.sender.toString() !== sender) return undefined;
+    // The library names no device for a room key. It checks the device when it decrypts with that key.
+    if (!event || (!address && event.type !== 'm.room_key') || info.sender.toString() !== sender) return undefined;
     return { from: { user, address, olmKey: info.senderCurve25519Key }, event };
   }
 

@@ -2,7 +2,7 @@
 // memory, where reads see them, and commit stores them in one transaction.
 
 import { fromUtf8, randomBytes, utf8, type Bytes } from './crypto.ts';
-import { StorageError } from './errors.ts';
+import { FatalError } from './errors.ts';
 
 interface Sealed {
   iv: Bytes;
@@ -26,13 +26,13 @@ const scanBatch = { first: 4, largest: 256 };
 const done = <T>(request: IDBRequest<T>) =>
   new Promise<T>((resolve, reject) => {
     request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(new StorageError(request.error?.name));
+    request.onerror = () => reject(new FatalError(request.error?.name));
   });
 
 const finished = (transaction: IDBTransaction) =>
   new Promise<void>((resolve, reject) => {
     transaction.oncomplete = () => resolve();
-    transaction.onabort = () => reject(new StorageError(transaction.error?.name));
+    transaction.onabort = () => reject(new FatalError(transaction.error?.name));
   });
 
 export class Store {
@@ -116,7 +116,7 @@ export class Store {
     try {
       return this.#db.transaction('rows', mode, { durability: 'strict' }).objectStore('rows');
     } catch (error) {
-      throw new StorageError((error as Error).name);
+      throw new FatalError((error as Error).name);
     }
   }
 
@@ -125,7 +125,7 @@ export class Store {
     const request = this.#rows('readonly').openKeyCursor(range, 'prev');
     const keys: string[] = [];
     return new Promise((resolve, reject) => {
-      request.onerror = () => reject(new StorageError(request.error?.name));
+      request.onerror = () => reject(new FatalError(request.error?.name));
       request.onsuccess = () => {
         if (request.result && keys.push(request.result.key as string) < limit) request.result.continue();
         else resolve(keys);
