@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { useEncryption } from './encryption-fixture.mjs';
+import { until } from './fixture.mjs';
 
 export const button = (within, name) => within.getByRole('button', { name, exact: typeof name === 'string' });
 export const sheet = (person) => person.page.getByRole('dialog');
@@ -80,6 +81,15 @@ export async function createsGroup(owner, member) {
   await member.call('Groups.Join', { conversation_id, link: link.token });
   await member.isIn(conversation_id);
   return conversation_id;
+}
+
+/** isOnRoster waits until a conversation has learned of a device's current keys. */
+export function isOnRoster({ server, id, device }, conversation_id) {
+  const call = (method, request) => server.call(server.token(id, device), method, request);
+  return until(true, async () => {
+    const { address } = await call('Keys.Status');
+    return address && (await call('Encryption.Roster', { conversation_id, address })).registered;
+  });
 }
 
 /** showsLinkCode asks to link a locked device, and returns the QR code's route and the confirmation code. */

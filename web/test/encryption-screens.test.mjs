@@ -14,6 +14,7 @@ import {
   downloads,
   fillsGroupForm,
   goes,
+  isOnRoster,
   picksFiles,
   setsTimer,
   sheet,
@@ -34,6 +35,13 @@ async function recordTraffic(person) {
 
 const imageWidths = (part) =>
   part.locator('img[src^="blob:"]').evaluateAll((all) => all.map((image) => image.naturalWidth));
+
+function recordViewedImage() {
+  const record = ({ target }) => {
+    if (target.matches('dialog img[src^="blob:"]')) globalThis.viewedWidth = target.naturalWidth;
+  };
+  document.addEventListener('load', record, true);
+}
 
 async function isAccessible({ page }) {
   if (!(await page.evaluate(() => Boolean(globalThis.axe)))) await page.evaluate(await readFile(axe, 'utf8'));
@@ -65,8 +73,9 @@ browserTest(
     await cover.waitFor();
     await isAccessible(bob);
     assert.deepEqual(await imageWidths(bob.log), []);
+    await bob.page.evaluate(recordViewedImage); // A slow machine could miss the 5 seconds.
     await cover.click();
-    await until([800], () => imageWidths(sheet(bob)));
+    await until(800, () => bob.page.evaluate(() => globalThis.viewedWidth));
     await sheet(bob).waitFor({ state: 'detached' });
     for (const person of [ann, bob]) await button(person.log, /Photo/).waitFor({ state: 'detached' });
 
@@ -156,6 +165,7 @@ browserTest(
     await button(phone.page, /Reset encryption keys/).click();
     await button(sheet(phone), 'Reset').click();
     await confirms(phone, 'I’ve saved it');
+    await isOnRoster(phone, group);
     await bob.writes('after the reset');
     await bob.page.getByText('Your safety number with Ann has changed.').waitFor();
     await button(bob.page, 'Verify').click();

@@ -10,6 +10,7 @@ import {
   createsGroup,
   fillsGroupForm,
   goes,
+  isOnRoster,
   picksFiles,
   setsTimer,
   sheet,
@@ -111,4 +112,5 @@ async function showLinking(ann, phone, group, capture) {
   await capture(phone, 'reset');
   await button(sheet(phone), 'Reset').click();
   await confirms(phone, 'I’ve saved it');
+  await isOnRoster(phone, group);
 }

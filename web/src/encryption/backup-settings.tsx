@@ -29,12 +29,18 @@ const configure = (days: number) => configureBackup({ days }).catch(showError);
 export function BackupSection() {
   const [settings, backup] = [vaultItem(settingsItem), vaultItem(backupItem)];
   const busy = backingUp.value || pendingPuts(backupItem).length > 0;
-  const toggling = useSignal(false);
+  const requested = useSignal({ on: false });
   const toggle = async (on: boolean) => {
-    toggling.value = true; // The switch stays on until the user confirms the deletion.
-    if (on) await configure(defaultDays);
-    else confirm(strings.deleteBackup, strings.deleteBackupSays, t.delete, () => void deleteBackup().catch(showError));
-    toggling.value = false;
+    requested.value = { on }; // Always renders again, so the switch stays on until the user confirms the deletion.
+    if (!on)
+      return confirm(
+        strings.deleteBackup,
+        strings.deleteBackupSays,
+        t.delete,
+        () => void deleteBackup().catch(showError),
+      );
+    await configure(defaultDays);
+    requested.value = { on: false };
   };
   return (
     <>
@@ -43,7 +49,7 @@ export function BackupSection() {
         <Switch
           name={strings.backUp}
           hint={strings.backUpSays}
-          on={vault.value && Boolean(settings || backup || toggling.value)}
+          on={vault.value && Boolean(requested.value.on || settings || backup)}
           set={(on) => void toggle(on)}
         />
         {settings && <Retention version={settings.version} />}

@@ -33,7 +33,7 @@ export function EncryptedIntro({ conversation }: { conversation: number }) {
 }
 
 export const Undecrypted = ({ status }: { status: MessageStatus }) => (
-  <span class="undecrypted">
+  <span class="undecrypted small">
     <Icon name={status === 'waiting' ? 'clock' : status === 'invalid' ? 'warn' : 'lock'} small />
     {strings.undecrypted[status]}
   </span>

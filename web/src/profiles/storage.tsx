@@ -26,8 +26,7 @@ const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost
 
 const leaving = () =>
   [
-    t.signOutHereSays,
-    deviceState.value === 'ready' && t.signOutEncrypted,
+    deviceState.value === 'ready' ? t.signOutEncrypted : t.signOutHereSays,
     loadLocalState().private?.length && t.signOutPlaces,
     !connected.value && t.signOutUnheard,
   ]

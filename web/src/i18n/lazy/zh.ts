@@ -99,7 +99,8 @@ export const zh: LazyStrings = {
   signOutOthersSays: '这些设备需重新登录。再次联网前，设备上的聊天记录仍可查看。',
   signOutHere: '在此设备上退出登录？',
   signOutUnheard: '当前未联网，此设备仍会留在设备列表中，正在共享的内容也仍然可见。',
-  signOutEncrypted: '此设备上的加密消息将被删除。重新登录后，需要恢复密钥或另一台已关联的设备才能使用加密。',
+  signOutEncrypted:
+    '本机数据（包括加密消息）将被清除，其他聊天记录仍保留在服务器上。重新登录后，需要恢复密钥或另一台已关联的设备才能使用加密。',
   encryptGroup: '端到端加密',
   encryptGroupSays: '最多 100 名成员。新成员看不到之前的消息。群名称和头像不加密。此设置以后无法更改。',
   signOutHereSays: '本机数据将被清除，聊天记录仍保留在服务器上。',
