@@ -175,6 +175,7 @@ class Run {
       }
     });
     await this.settle();
+    await ann.call('Groups.Unban', { conversation_id, user_id: member.id });
     await member.call('Groups.Join', { conversation_id });
     group.users.push(member);
     await this.settle();

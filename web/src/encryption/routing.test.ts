@@ -12,7 +12,7 @@ test.each([
   ['Messages.Revoke', { conversation_id: 7 }],
   ['Timers.SetAutoDelete', { conversation_id: 7 }],
   ['Folders.ChangeChats', { included_ids: [1, 7] }],
-])('%s %j goes to the server', (method, request) => expect(route(method, request)).toBeUndefined());
+])('%s %j goes to the server', (method, request) => expect(route(method, request as object)).toBeUndefined());
 
 test.each([
   ['Messages.Send', { conversation_id: 7 }],
@@ -24,7 +24,7 @@ test.each([
   ['Messages.Delete', { conversation_id: -5 }],
   ['Typing.Type', { conversation_id: -5 }],
   ['Folders.Create', { rules: { included_ids: [1, -5] } }],
-])('%s %j stays on the device', (method, request) => expect(route(method, request)).toBe('engine'));
+])('%s %j stays on the device', (method, request) => expect(route(method, request as object)).toBe('engine'));
 
 test('a question about a user does not name the secret chat', () =>
   expect(route('People.Get', { conversation_id: -5, user_ids: ['bob'] } as object)).toEqual([

@@ -67,7 +67,6 @@ async function syncDialog(ctx: Context, { dialog, left, reset, more, through = 0
   const chat = known ?? { id, peer: dialog?.peer, cursor: 0, seen: 0 };
   if (left) {
     await removeRows(ctx, chat, {}, 'me');
-    await ctx.store.deleteAll(keyOf('id', id));
     ctx.sessions.delete(id);
     return distrustHistory(ctx, Object.assign(chat, { inactive: true, draft: undefined }));
   }
