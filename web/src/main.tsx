@@ -8,6 +8,7 @@ import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
 import { reminderDue } from './catchup/entry.ts';
+import { startEncryption } from './encryption/routing.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
 import { handleShortcut } from './shortcuts.ts';
 import { Chats } from './dialogs/list.tsx';
@@ -83,6 +84,9 @@ function App() {
       <SheetHost />
       {at.at === 'chats' && at.stickers && (
         <Lazy load={() => import('./stickers/pack.tsx')} what="StickerPackLink" props={{ id: at.stickers }} quiet />
+      )}
+      {at.at === 'chats' && at.scanned && (
+        <Lazy load={() => import('./encryption/links.tsx')} what="EncryptionLink" props={{ path: at.scanned }} quiet />
       )}
       <Toast />
     </>
@@ -160,7 +164,7 @@ function Chat() {
   if (at.at === 'chat' && at.room)
     return <Lazy load={() => import('./rooms/room.tsx')} what="Room" props={{ conversation: at.conversation }} />;
   const dialog = at.at === 'chat' && dialogs.value.get(at.conversation);
-  if (at.at === 'chat' && !dialog)
+  if (at.at === 'chat' && !dialog && at.conversation > 0)
     return (
       <Lazy
         key={at.conversation}
@@ -226,7 +230,7 @@ async function begin() {
   const signedIn = await followLink();
   const who = session();
   beginPresence();
-  if (who) await startSync(who).then(startPush);
+  if (who) await startSync(who).then(startEncryption).then(startPush);
   render(<App />, document.getElementById('kith')!);
   guardFirstClick(linked && (!signedIn || route.value.at !== 'chats'));
 }

@@ -26,6 +26,7 @@ const kinds = {
   password: { type: 'password', autocomplete: 'current-password', required: true },
   newPassword: { type: 'password', autocomplete: 'new-password', minLength: 8, required: true },
   text: { type: 'text', autocomplete: 'off', required: true },
+  secret: { type: 'text', autocomplete: 'off', autocapitalize: 'off', spellcheck: false, required: true },
   optional: { type: 'text', autocomplete: 'off', autocapitalize: 'off' },
 } satisfies Record<string, JSX.IntrinsicElements['input']>;
 
@@ -62,7 +63,7 @@ export function errorMessage(no: unknown): string {
   if (!(no instanceof ApiError)) return strings.noPasskey; // Other errors come from the passkey dialog.
   return (
     { lost: strings.tryAgain, expired: strings.tooLate }[no.code] ??
-    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1)}${strings.fullStop}`
+    `${no.message.charAt(0).toUpperCase()}${no.message.slice(1).replace(/[.。]$/, '')}${strings.fullStop}`
   );
 }
 

@@ -4,6 +4,7 @@ import { h } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
 import { pickFiles } from '../files/picker.ts';
 import { pickSticker } from '../stickers/entry.tsx';
+import { isEncrypted } from '../store/encrypted.ts';
 import { menuPosition, openMenu } from '../ui/menu.tsx';
 import { openSheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/index.ts';
@@ -14,7 +15,7 @@ export function attachMenu(event: Event, dialog: Dialog) {
     { icon: 'photo', name: t.photoOrVideo, act: () => pickFiles(dialog, false) },
     { icon: 'file', name: t.file, act: () => pickFiles(dialog, true) },
     { icon: 'sticker', name: t.sticker, act: () => void pickSticker(at, dialog.conversation_id!) },
-    {
+    !isEncrypted(dialog.conversation_id) && {
       icon: 'poll',
       name: t.poll,
       async act() {

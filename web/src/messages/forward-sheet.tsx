@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { isSaved, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import { enqueue } from '../store/outbox.ts';
 import { archived, chats } from '../store/state.ts';
 import { titleOf } from '../dialogs/list.tsx';
@@ -36,7 +37,9 @@ export function ChatPicker({
   action: string;
   done: (ids: readonly number[]) => void;
 }) {
-  const others = [...chats.value, ...archived.value].filter((d) => may(d, 'send') && !isSaved(d));
+  const others = [...chats.value, ...archived.value].filter(
+    (d) => may(d, 'send') && !isSaved(d) && !isEncrypted(d.conversation_id),
+  );
   const saved = savedDialog();
   const picked = (ids: readonly number[]) => {
     closeSheet();

@@ -4,7 +4,9 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { GroupActivity } from '../api/types.gen.ts';
+import { loadChatScreens } from '../encryption/entry.tsx';
 import { hasPosts, type Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import type { OutboxItem } from '../store/outbox.ts';
 import { me, nameOf, person } from '../store/state.ts';
@@ -81,7 +83,7 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
           {t.newMessages(fresh!.count)}
         </li>,
       );
-    if (i === line && fresh!.count >= many) {
+    if (i === line && fresh!.count >= many && !isEncrypted(d.conversation_id)) {
       out.push(
         <li class="sum" key="sum">
           <button
@@ -137,6 +139,16 @@ export function MessageGroups({ dialog, rows, activity = [], unsent, fresh }: Pr
       </li>,
     );
   }
+  if (isEncrypted(d.conversation_id) && !rows.length && !unsent.length && !dialog.state?.last)
+    out.unshift(
+      <Lazy
+        key="intro"
+        load={loadChatScreens}
+        what="EncryptedIntro"
+        props={{ conversation: d.conversation_id! }}
+        quiet
+      />,
+    );
   if (isGroupOrChannel(d) && !d.visitor && !rows.length && !unsent.length && !dialog.state?.last)
     out.push(
       <Lazy

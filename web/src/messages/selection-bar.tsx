@@ -2,6 +2,7 @@
 
 import { useEffect } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
+import { isEncrypted } from '../store/encrypted.ts';
 import type { Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';
@@ -52,7 +53,7 @@ export function SelectionBar({ dialog: d, messages }: { dialog: Dialog; messages
             class="icon"
             aria-label={t.forward}
             title={t.forward}
-            disabled={none || !messages.every(forwardable)}
+            disabled={none || isEncrypted(conversation) || !messages.every(forwardable)}
             onClick={() => void openForward(conversation, seqs)}
           >
             <Icon name="forward" />
