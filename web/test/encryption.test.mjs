@@ -64,6 +64,7 @@ async function tamper(person) {
     };
   });
   await person.page.reload();
+  await until(true, () => person.page.evaluate(() => globalThis.calls.some((call) => call.method === 'Mailbox.Read')));
   return {
     answer: (method, value) =>
       person.page.evaluate(([m, v]) => Object.assign(globalThis.answers, { [m]: v }), [method, value]),
@@ -280,6 +281,27 @@ browserTest(
     await until(true, () => bob.page.workers()[0].evaluate(() => globalThis.stuck));
     await bob.page.reload();
     await has(bob, bobs, 'three', 'four', 'five');
+  },
+);
+
+browserTest(
+  'encryption: an invitation that used a spent one-time key is repeated in a new session',
+  async (fixture) => {
+    const { ann, bob } = await twoUsers(fixture);
+    const cat = await fixture.person('Cat');
+    await deviceIs(cat, 'ready');
+    await fixture.direct(cat, bob);
+    const claimed = await ann.call('Keys.Claim', { devices: [{ user_id: bob.id, address: await addressOf(bob) }] });
+    const [annsServer, bobsServer, catsServer] = [await tamper(ann), await tamper(bob), await tamper(cat)];
+    for (const server of [annsServer, catsServer]) await server.answer('Keys.Claim', claimed);
+    await secretChat(cat, bob);
+    await bobsServer.answer('Mailbox.Send', {}); // Bob's request for a retry is lost.
+    await engine(ann, 'startSecretChat', bob.id);
+    await until(true, async () => (await annsServer.requests('Mailbox.Send')).length > 0);
+    await annsServer.answer('Keys.Claim', undefined);
+    await until(true, async () =>
+      (await bobsServer.requests('Mailbox.Pass')).some(({ user_id }) => user_id === ann.id),
+    );
   },
 );
 

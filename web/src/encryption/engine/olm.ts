@@ -1,7 +1,7 @@
 // Adapts the Matrix crypto library to Kith's key directory and mailboxes.
 
 import * as sdk from '@matrix-org/matrix-sdk-crypto-wasm';
-import type { OutgoingEnvelope, Prekey, PublishKeysResponse, UserKeys } from '../../api/types.gen.ts';
+import type { DeviceAddress, OutgoingEnvelope, Prekey, PublishKeysResponse, UserKeys } from '../../api/types.gen.ts';
 import type { Account, Context, Device } from './context.ts';
 import { base64, fromBase64, matrixId, parseJson, randomId, seal } from './crypto.ts';
 import { EngineError, FatalError } from './errors.ts';
@@ -216,13 +216,23 @@ export class Olm {
   /** claim starts Olm sessions with the devices that have none. */
   async #claim(users: readonly string[]) {
     const request = await this.#machine.getMissingSessions(await this.#ids(users));
-    if (!request) return;
-    const wanted = this.#flatten(JSON.parse(request.body).one_time_keys);
+    if (request) await this.#startSessions(this.#flatten(JSON.parse(request.body).one_time_keys), request.id);
+  }
+
+  /** renewSessions starts new Olm sessions. The library itself replaces a broken one only after an hour. */
+  renewSessions(devices: readonly Device[]) {
+    return this.#startSessions(
+      devices.map(({ user, address }) => ({ user_id: user, address })),
+      randomId(),
+    );
+  }
+
+  async #startSessions(wanted: DeviceAddress[], requestId: string) {
     const one_time_keys: ByDevice<unknown> = {};
     for (const devices of batches(wanted.map(({ user_id, address }) => ({ user_id, address }))))
       for (const { user_id, address, key } of (await this.#ctx.call('Keys.Claim', { devices })).keys ?? [])
         (one_time_keys[await matrixId(user_id!)] ??= {})[address!] = { [key!.id!]: parseJson(key!.key) };
-    await this.#machine.markRequestAsSent(request.id, request.type, JSON.stringify({ one_time_keys }));
+    await this.#machine.markRequestAsSent(requestId, sdk.RequestType.KeysClaim, JSON.stringify({ one_time_keys }));
   }
 
   /** send encrypts and sends events, and returns the addresses that did not get all of theirs. */

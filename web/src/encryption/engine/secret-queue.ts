@@ -66,6 +66,7 @@ export function requestRetry(ctx: Context, user: string, cause: keyof typeof ret
     const passFor = (to: Device) =>
       [...ctx.chats.values()].find((chat) => chat.secret?.device?.address === to.address)?.secret?.pass;
     const devices = olm.devicesOf(user)!.filter((device) => device.address !== olm.account.address);
+    if (cause === 'failure') await olm.renewSessions(devices);
     await olm.send(devices.map((to) => ({ to, type: 'kith.retry', content: {}, pass: passFor(to) })));
     ctx.nextRetry.set(key, Date.now() + retryInterval[cause]);
   };
@@ -103,6 +104,8 @@ async function invite(ctx: Context, olm: Olm, chat: SecretChat) {
     await olm.fetchKeys([chat.peer]);
     const payload = { type: 'invite', pass: await passFor(ctx, olm, chat.peer) };
     const notify = !secret.attempts;
+    // A device that could not decrypt the invitation has no pass, so it may be unable to say so.
+    if (secret.attempts) await olm.renewSessions(olm.devicesOf(chat.peer)!);
     await olm.send(olm.devicesOf(chat.peer)!.map((to) => secretEvent(to, secret.id, 0, payload, { notify })));
     secret.resendAt = Date.now() + backoff(secret.attempts++, resendDelay);
     ctx.saveChat(chat);
