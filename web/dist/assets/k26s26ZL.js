@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBQ5Wh8T.js","assets/first-LJWBQZnd.js","assets/kXKyaHtl.js","assets/first-CknnvcJD.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kC2BPYHF.js";import{Ta as n}from"./first-LJWBQZnd.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBUi6PYW.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kBQ5Wh8T.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kCXgSyDA.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

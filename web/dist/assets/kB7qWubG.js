@@ -1,1 +1,0 @@
-import{Ma as e,fn as t}from"./first-LJWBQZnd.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

@@ -1,1 +1,0 @@
-export{t as subscribe}from"./kC8p6hIp.js";

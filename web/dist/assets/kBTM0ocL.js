@@ -1,0 +1,1 @@
+export{t as ShortcutSheet}from"./kBU2r8dJ.js";

@@ -1,1 +1,0 @@
-export{Nt as canRefreshToken,Lt as refreshToken}from"./first-LJWBQZnd.js";

@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./kBHl1L5P.js";

@@ -1,1 +1,0 @@
-export{r as askConsent}from"./k2baG8bk.js";

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBLhBl8M.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./kROoc_bd.js";

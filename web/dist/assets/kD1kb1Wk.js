@@ -1,1 +1,0 @@
-import{t as e}from"./kDOE_w5L.js";import{t}from"./kCcKjmuZ.js";import{Hi as n,yr as r}from"./first-LJWBQZnd.js";var i=({dialog:i})=>r(e,{dialog:i,group:t(i.conversation_id),first:n.value.at===`tribes`?n.value.path[2]:void 0});export{i as TribeMembers};

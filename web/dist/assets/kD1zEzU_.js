@@ -1,1 +1,0 @@
-import{Oi as e,bi as t,mr as n}from"./first-LJWBQZnd.js";import{t as r}from"./k3uJX5-5.js";var i=t=>n(r.switchAsk,r.switchSays(t.user),r.switchAccount,()=>{e(t).then(e=>e?location.reload():a())});function a(){t.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,0 +1,1 @@
+export{t as SelectionBar,n as textOfMessages}from"./k3p5Yb0Z.js";

@@ -1,1 +1,0 @@
-export{t as NewPoll}from"./kBtK33V4.js";

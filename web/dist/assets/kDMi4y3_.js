@@ -1,0 +1,1 @@
+export{t as GeneratedMessage,n as OpenAnswers,r as Stop}from"./kCi2q8SO.js";

@@ -1,0 +1,1 @@
+export{t as strings}from"./kD0tbyN_.js";

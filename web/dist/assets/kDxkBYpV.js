@@ -1,1 +1,0 @@
-var e={createScriptURL:e=>e},t=self.trustedTypes?.createPolicy(`worker`,e)??e;navigator.serviceWorker.register(t.createScriptURL(`/worker.js`)).catch(()=>{});

@@ -1,1 +1,0 @@
-export{t as MemberTabs}from"./kDOE_w5L.js";
