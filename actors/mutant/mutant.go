@@ -78,7 +78,7 @@ func Server() []ID {
 		MemberDropped, RevisionLost, DriftingUnread, ClockTrusted, StaleHead, UndurableAnswer,
 		DraftKept, CallOvertakes, EventToClosedSide, ConsumerAhead, TableForgotten, ErasedReturns,
 		FileKept, CellShown, MoveShownAtOnce, RestrictionLost, BanStopsAtThread, PostForMore,
-		PostForFewer, PrivatePastShown, CiphertextLost, SeatTwice, AddressForAll, AnswerEndsTwice,
+		PostForFewer, CiphertextLost, PrivatePastShown, SeatTwice, AddressForAll, AnswerEndsTwice,
 	}
 }
 

@@ -30,11 +30,12 @@ type driver struct {
 	sent  []*entity.Call // recent commands with a request ID, for retries
 	nonce int
 
-	conv             *conversationModel // target of the next call; may be nil
-	by               entity.Ref         // caller of the next call
-	planned          []*entity.Call     // queued scenario calls; a nil element is a pause
-	item             uint64             // scheduled message for the next call; zero means random
-	encounterPending bool               // planEncounter has run, and planWaves should follow
+	conv             *conversationModel      // target of the next call; may be nil
+	by               entity.Ref              // caller of the next call
+	planned          []*entity.Call          // queued scenario calls; a nil element is a pause
+	incomplete       map[*entity.Call]func() // see planLate
+	item             uint64                  // scheduled message for the next call; zero means random
+	encounterPending bool                    // planEncounter has run, and planWaves should follow
 
 	features []entity.Feature
 	hints    entity.SimHints // hints for the next call's feature
@@ -56,6 +57,8 @@ func (d *driver) next() *entity.Call {
 		c := d.planned[0]
 		if d.planned = d.planned[1:]; c == nil {
 			d.w.settle()
+		} else if complete := d.incomplete[c]; complete != nil {
+			complete()
 		}
 		return c
 	}
@@ -70,7 +73,7 @@ func (d *driver) next() *entity.Call {
 		{80, d.planTribe}, {50, d.planPosts}, {40, d.planComments}, {100, d.planTribeAdmin}, {15, d.planCaseDecisions}, {150, d.planPushRegistration}, {300, d.planDiscovery},
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
-		{150, d.planEncryptedGroup}, {40, d.planEncryptedMessages}, {150, d.planMailbox},
+		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()

@@ -4,7 +4,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -43,46 +42,48 @@ func (d *driver) planMailbox() {
 	d.planOwn(who, &pb.MailboxPassRequest{Address: who.Device, UserId: d.pick(userIDs...)})
 }
 
-func (d *driver) encryptedGroups() []*conversationModel {
-	return slices.DeleteFunc(d.conversations(), func(t *conversationModel) bool { return !t.encryption.on || t.empty() })
-}
-
+// planEncryptedGroup plans the life of an encrypted group: users with keys join it and send messages, which
+// most of their devices then acknowledge.
 func (d *driver) planEncryptedGroup() {
-	if len(d.encryptedGroups()) == 0 {
-		d.conv = nil
-		d.planOwn(d.caller(false), &pb.CreateGroupRequest{RequestId: d.text("request_id"), Name: "secret", JoinRule: pb.JoinRule_OPEN, Encrypted: true})
-	}
-}
-
-// planEncryptedMessages plans one of three rounds in an encrypted group: a new member or device, messages for
-// the last known roster, or acknowledgements.
-func (d *driver) planEncryptedMessages() {
-	if !d.choose(d.encryptedGroups()) {
-		return
-	}
-	t, who := d.conv, d.caller(false)
-	id, key := t.ref.ID, make([]byte, sha256.Size)
-	mac := hmac.New(sha256.New, key) // Every payload is empty.
-	switch last := t.lastMarked(""); {
-	case t.encryption.roster == 0 || d.oneIn(4):
-		for _, user := range []string{who.User, d.pick(userIDs...)} {
-			d.planKeys(entity.UserCaller(t.ref.Tenant, user, who.Device))
-			d.planFor(t.ref.Tenant, user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
-		}
-	case last == 0 || d.oneIn(3):
-		for range 2 {
-			encrypted := &pb.Encrypted{Ciphertext: "ciphertext", Roster: t.encryption.roster, Commitment: mac.Sum(nil), Quiet: d.oneIn(3)}
-			d.planOwn(who, &pb.SendRequest{ConversationId: id, Content: &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}})
-		}
-	default:
-		d.planOwn(who, &pb.VerifyCommitmentRequest{ConversationId: id, Seq: last, Key: key})
-		for _, user := range d.shuffledUsers()[d.w.rng.IntN(2):] {
-			for _, device := range devices {
-				d.planOwn(entity.UserCaller(t.ref.Tenant, user, device), &pb.AckEncryptedRequest{ConversationId: id, Address: device, Seq: last})
-			}
-		}
+	d.conv = nil
+	d.nonce++
+	owner := d.caller(false)
+	create := d.ownCall(owner, &pb.CreateGroupRequest{RequestId: fmt.Sprint("r", d.nonce), Name: "secret", JoinRule: pb.JoinRule_OPEN, Encrypted: true})
+	d.planned = append(d.planned, create)
+	members := []entity.Caller{owner, entity.UserCaller(owner.Tenant, d.pick(userIDs...), d.pick(devices...))}
+	for _, who := range members {
+		d.planKeys(who)
+		d.planOwn(who, &pb.JoinRequest{ConversationId: create.To.ID})
 	}
 	d.pause()
-	d.planOwn(who, &pb.RosterRequest{ConversationId: id, Address: who.Device})
-	d.planOwn(who, &pb.HistoryRequest{ConversationId: id})
+	d.planOwn(owner, &pb.RosterRequest{ConversationId: create.To.ID, Address: owner.Device})
+	d.pause()
+	d.planEncryptedMessages(create.To, members)
+}
+
+func (d *driver) planEncryptedMessages(group entity.Ref, members []entity.Caller) {
+	model := func() *conversationModel { return d.w.check.oracle.conversation(group) }
+	key := make([]byte, sha256.Size)
+	for _, who := range members {
+		encrypted := &pb.Encrypted{Ciphertext: "ciphertext", Commitment: hmac.New(sha256.New, key).Sum(nil), Quiet: d.oneIn(3)} // The payload is empty.
+		d.planLate(who, &pb.SendRequest{ConversationId: group.ID, Content: &pb.Content{Type: &pb.Content_Encrypted{Encrypted: encrypted}}},
+			func() { encrypted.Roster = model().encryption.roster })
+	}
+	d.pause()
+	for _, who := range members[d.w.rng.IntN(len(members)):] {
+		ack, verify := &pb.AckEncryptedRequest{ConversationId: group.ID, Address: who.Device}, &pb.VerifyCommitmentRequest{ConversationId: group.ID, Key: key}
+		d.planLate(who, ack, func() { ack.Seq = model().lastMarked("") })
+		d.pause()
+		d.planLate(who, verify, func() { verify.Seq = model().lastMarked("") })
+		d.planOwn(who, &pb.HistoryRequest{ConversationId: group.ID})
+	}
+}
+
+// planLate plans a call whose request depends on earlier replies. complete runs just before the call is made.
+func (d *driver) planLate(who entity.Caller, req entity.Message, complete func()) {
+	c := d.ownCall(who, req)
+	if d.incomplete == nil {
+		d.incomplete = map[*entity.Call]func(){}
+	}
+	d.planned, d.incomplete[c] = append(d.planned, c), complete
 }

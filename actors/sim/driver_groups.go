@@ -89,6 +89,21 @@ func (d *driver) planDeclineInvitation() {
 	d.plan(all[guest], "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: id})
 }
 
+// planChannel plans a new channel whose owner changes it, and invites the members of a group.
+func (d *driver) planChannel() {
+	owner, via, ok := d.chooseOwned()
+	if !ok {
+		return
+	}
+	d.nonce++
+	who, signed := entity.UserCaller(d.conv.ref.Tenant, owner, d.pick(devices...)), true
+	create := d.ownCall(who, &pb.CreateChannelRequest{RequestId: fmt.Sprint("r", d.nonce), Name: "news"})
+	d.planned = append(d.planned, create)
+	d.pause()
+	d.planOwn(who, &pb.ChangeChannelRequest{ConversationId: create.To.ID, Signatures: &signed})
+	d.planOwn(who, &pb.InviteAllRequest{ConversationId: create.To.ID, Via: via})
+}
+
 // planAdminActions plans admin calls that change a channel or invite all members of another conversation.
 func (d *driver) planAdminActions() {
 	all, user, signed := d.conversations(), d.pick(userIDs...), d.oneIn(2)

@@ -293,11 +293,14 @@ func (d *driver) planRSVPs() {
 	d.planOneOf(all[0],
 		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_NOT_GOING}, &pb.AnswerMeetupRequest{ConversationId: id, Seq: seq},
 		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_MAYBE}, &pb.LeaveRequest{ConversationId: id})
+	for _, user := range all[1:] {
+		d.planOneOf(t.messages[seq].by, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: user})
+	}
 	later := d.meetupRequest(id, "")
 	d.planOneOf(t.messages[seq].by,
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
 		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
-		&pb.RemoveAttendeeRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
+		&pb.RemoveAttendeeRequest{ConversationId: id, Seq: seq, UserId: all[1]},
 		&pb.MoveMeetupRequest{ConversationId: id, Seq: seq, Starts: later.Starts, Ends: later.Ends})
 	d.pause()
 	for _, user := range all[1:] {

@@ -335,7 +335,7 @@ func (o *oracle) compareDevice(dev *device, list map[uint64]*pb.DialogItem) stri
 		want := map[uint64]*pb.Content{}
 		for seq, s := range t.messages {
 			if seq > has.base && t.mayRead(dev.owner.User, seq) {
-				want[seq] = s.content
+				want[seq] = t.expectedCiphertext(seq, has.messages[seq], s.content)
 			}
 		}
 		for seq := range t.messages { // Devices fetch restricted posts on demand instead of storing them.

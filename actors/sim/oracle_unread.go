@@ -86,6 +86,8 @@ func (o *oracle) recordUserEvent(ref entity.Ref, body proto.Message) {
 		dialogs[b.ConversationId] = max(dialogs[b.ConversationId], -dialogs[b.ConversationId]) + 1
 	case *pb.DialogLeft:
 		dialogs[b.ConversationId] *= -1
+	case *pb.KeysChanged: // An address that was deleted and published again may repeat its last upload.
+		clear(o.keysOf(ref).claimed)
 	case *pb.PersonBlocked:
 		if o.blocked[ref] == nil {
 			o.blocked[ref] = map[string]bool{}

@@ -26,16 +26,16 @@ const blur = v.optional(binary(64));
 
 const media = (mime: RegExp) =>
   v.object({ ref: fileRef, mime: v.optional(v.pipe(text(limits.name), v.regex(mime))), bytes: v.optional(count()) });
-const picture = media(/^image\/(jpeg|png|webp|gif|avif)$/); // SVG can contain scripts.
+const imageFile = media(/^image\/(jpeg|png|webp|gif|avif)$/); // SVG can contain scripts.
 
-const image = v.object({ media: picture, ...size, caption, blur, once: v.optional(v.literal(false)) });
+const image = v.object({ media: imageFile, ...size, caption, blur, once: v.optional(v.literal(false)) });
 const video = v.object({ media: media(/^video\//), ...size, duration_ms, caption, poster: v.optional(image) });
 
 const link = v.object({
   url: v.pipe(text(limits.url), v.check(isWebUrl)),
   title: name,
   description: name,
-  media: v.optional(picture),
+  media: v.optional(imageFile),
   ...size,
   blur,
 });
