@@ -62,7 +62,7 @@ func TestCall_ErrorsAndExitCodes(t *testing.T) {
 		{"nobody calls", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: pass --as USER"},
 		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "unknown method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
-		{"no service", "Send", ``, stopped, exitUsage, "did you mean Messages.Send"},
+		{"no service", "Send", ``, stopped, exitUsage, "did you mean Mailbox.Send or Messages.Send"},
 		{"a method of the server's own", "Dialogs.Joined", ``, stopped, exitUsage, "unknown method Dialogs.Joined"},
 		{"nothing like it", "Xyzzy.Plugh", ``, stopped, exitUsage, "`kith call` to list all methods"},
 		{"a field that is not there", "Messages.Send", `{"conversatio_id":7}`, stopped, exitUsage, `unknown field "conversatio_id"`},

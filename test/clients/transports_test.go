@@ -502,7 +502,8 @@ func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 		tried[trial.method] = true
 	}
 	for name, fields := range listed {
-		if slices.Contains(fields, "conversation_id") && !tried[name] {
+		httpOnly := name == "Mailbox.Send" // test/server checks its access.
+		if slices.Contains(fields, "conversation_id") && !tried[name] && !httpOnly {
 			t.Errorf("%s names a conversation, and nobody tries who may call it", name)
 		}
 	}

@@ -17,9 +17,10 @@ func publishAddress(t *testing.T, s *testServer, user, more string) {
 	s.MustCall(t, user, "Keys.Publish", `{"address":"`+user+`","master_key":"m","device_keys":"d"`+more+`}`, &struct{}{})
 }
 
+// postAs calls a method from the same device as MustCall.
 func postAs(t *testing.T, s *testServer, user, method, body string) servertest.Response {
 	t.Helper()
-	return s.Post(t, method, body, "Authorization", "Bearer "+s.DeviceToken(t, user, "test", 0))
+	return s.Post(t, method, body, "Authorization", "Bearer "+s.DeviceToken(t, user, "cli", 0))
 }
 
 func TestMailbox_SendDeliversAndNotifies(t *testing.T) {
@@ -44,7 +45,8 @@ func TestMailbox_SendDeliversAndNotifies(t *testing.T) {
 	servertest.Receive(t, pushed)
 
 	postAs(t, s, "ann", "Mailbox.Send", `{"envelopes":[{"user_id":"bob","address":"bob"}]}`).Want(t, http.StatusBadRequest, "field_required")
-	postAs(t, s, "cat", "Mailbox.Send", `{"conversation_id":5,"envelopes":[]}`).Want(t, http.StatusNotFound, "conversation_not_found")
+	group := postAs(t, s, "bob", "Groups.Create", `{"request_id":"1","name":"team","encrypted":true}`).Field("conversation_id")
+	postAs(t, s, "ann", "Mailbox.Send", `{"conversation_id":`+group+`}`).Want(t, http.StatusNotFound, "conversation_not_found")
 }
 
 func TestKeys_ClaimLimitProtectsOneTimeKeys(t *testing.T) {

@@ -1,6 +1,9 @@
 // The encryption engine in real browsers: the main paths, and what a hostile server or a crash can do to it.
 
 import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { browserTest } from './browser-test.mjs';
 import {
   chatsOf,
@@ -14,8 +17,8 @@ import {
 } from './encryption-fixture.mjs';
 import { until } from './fixture.mjs';
 
-async function twoUsers(fixture) {
-  await useEncryption(fixture, encryptDirects);
+async function twoUsers(fixture, ...settings) {
+  await useEncryption(fixture, encryptDirects, ...settings);
   const [ann, bob] = [await fixture.person('Ann'), await fixture.person('Bob')];
   for (const person of [ann, bob]) await deviceIs(person, 'ready');
   return { ann, bob, talk: await fixture.direct(ann, bob) };
@@ -304,6 +307,31 @@ browserTest(
     );
   },
 );
+
+browserTest('encryption: chats continue after a restore, and after the only device signs out', async (fixture, t) => {
+  const backups = await mkdtemp(join(tmpdir(), 'kith-backups-'));
+  t.after(() => rm(backups, { recursive: true, force: true }));
+  const { ann, bob, talk } = await twoUsers(fixture, `backup.dir=${backups}`);
+  await opens(ann, talk);
+  await ann.writes('kept');
+  await has(bob, talk, 'kept');
+  fixture.server.runCommand('backup', 'early');
+  for (const text of ['lost 1', 'lost 2']) await ann.writes(text);
+  await has(bob, talk, 'kept', 'lost 1', 'lost 2');
+  await has(ann, talk, 'kept', 'lost 1', 'lost 2');
+
+  await fixture.server.restoreBackup(join(backups, 'early'));
+  await has(bob, talk, 'kept');
+  await has(ann, talk, 'kept');
+  await ann.writes('reuses a seq');
+  await has(bob, talk, 'kept', 'reuses a seq');
+
+  // Bob never saved his recovery key, so his next device starts a new identity.
+  await bob.page.close();
+  await bob.call('Devices.SignOut', { device_id: bob.device });
+  await deviceIs(await fixture.device(bob, 'new'), 'ready');
+  await until('identity_changed', () => blockOf(ann, talk));
+});
 
 /** unsignedDevice returns a new device's keys for Keys.Publish. They lack only the user's signature. */
 async function unsignedDevice({ master_key }) {

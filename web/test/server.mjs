@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { createPrivateKey, sign } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { Agent, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -121,6 +121,17 @@ export class Server {
     this.agent.destroy();
     const { process, ended, internal } = await Server.startIn(this.dir, this.settings, this.port);
     Object.assign(this, { process, ended, internal });
+  }
+
+  /** restoreBackup kills the server, and starts it again from a backup. It keeps the signing keys. */
+  async restoreBackup(backup) {
+    const [data, old] = [join(this.dir, 'data'), join(this.dir, 'old')];
+    this.process.kill('SIGKILL');
+    await this.ended;
+    await rename(data, old);
+    execFileSync(binary, ['restore', backup, data], { stdio: 'pipe' });
+    await cp(join(old, 'keys'), join(data, 'keys'), { recursive: true });
+    await this.killAndRestart();
   }
 
   /** token signs somebody in, like `kith token`. more are further claims. */

@@ -165,12 +165,15 @@ export function chatMenu(event: Event, d: Dialog) {
       !person(d.peer!).gone &&
       !isAssistant(d.peer) && {
         icon: 'block',
-        name: d.side === 'CLOSED' ? t.unblock : t.block,
-        bad: d.side !== 'CLOSED',
+        name: isBlocked(d) ? t.unblock : t.block,
+        bad: !isBlocked(d),
         act: async () => {
           const ways = await import('../people/actions.tsx');
-          (d.side === 'CLOSED' ? ways.unblock : ways.confirmBlock)(d.peer!);
+          (isBlocked(d) ? ways.unblock : ways.confirmBlock)(d.peer!);
         },
       },
   ]);
 }
+
+/** isBlocked reports whether the user has blocked a chat's peer. Secret chats have no side. */
+const isBlocked = (d: Dialog) => d.side === 'CLOSED' || Boolean(person(d.peer!).blocked);

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { formatDuration, formatList, t } from '../i18n/all.ts';
+import { strings as peopleStrings } from '../people/strings.ts';
 import { toSettings } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
 import { nameOf, person } from '../store/state.ts';
@@ -86,6 +87,14 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
         </button>
       </Notice>
     );
+  if (isSecret(conversation) && person(d.peer!).blocked)
+    return (
+      <Notice icon="block" text={peopleStrings.youBlocked(nameOf(person(d.peer!)))}>
+        <button class="button" onClick={async () => (await import('../people/actions.tsx')).unblock(d.peer!)}>
+          {t.unblock}
+        </button>
+      </Notice>
+    );
   if (changed || block?.reason === 'identity_changed') return <IdentityChanged user={changed ?? users[0]!} />;
   return block ? <Notice icon="clock" text={strings.waits[block.reason](names)} /> : null;
 }
@@ -99,6 +108,16 @@ const IdentityChanged = ({ user }: { user: string }) => (
       {strings.verify}
     </button>
   </Notice>
+);
+
+/** ShowRecoveryKey lets the user save the recovery key before signing out. */
+export const ShowRecoveryKey = () => (
+  <p class="pad">
+    <button class="button" onClick={async () => (await import('./device-sheets.tsx')).showRecoveryKey()}>
+      <Icon name="key" small />
+      {strings.recoveryKey}
+    </button>
+  </p>
 );
 
 /** EncryptionPrompt asks the user to link this device, or to save the recovery key. */

@@ -8,6 +8,7 @@ import { enqueue } from '../store/outbox.ts';
 import { log, me, nameOf, person } from '../store/state.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../files/content.ts';
+import { isSecret } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -132,7 +133,11 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
             seq,
           }),
       },
-    { icon: 'bin', name: isSaved(d) ? t.delete : t.deleteForMe, act: () => remove(conversation, [seq]) },
+    !isSecret(conversation) && {
+      icon: 'bin',
+      name: isSaved(d) ? t.delete : t.deleteForMe,
+      act: () => remove(conversation, [seq]),
+    },
     revocable(d, message) && {
       icon: 'bin',
       name: t.deleteForAll,

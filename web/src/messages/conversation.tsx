@@ -114,7 +114,8 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
       )}
       {chosen ? (
         <Lazy load={() => import('./selection-bar.tsx')} what="SelectionBar" props={{ dialog: d, messages: chosen }} />
-      ) : d.side === 'CLOSED' || unusable ? null : d.peer && person(d.peer).gone ? (
+      ) : d.side === 'CLOSED' || unusable || (isSecret(conversation) && person(d.peer!).blocked) ? null : d.peer &&
+        person(d.peer).gone ? (
         <p class="closed small soft">{t.deletedAccount}</p>
       ) : may(d, 'send') ? (
         <Composer key={conversation} dialog={d} />

@@ -7,6 +7,7 @@ import type { Message } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
 import { authorOf } from '../dialogs/list.tsx';
 import { captionOf } from '../files/content.ts';
+import { isSecret } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -92,7 +93,7 @@ function deleteMenu(event: Event, d: Dialog, messages: readonly Message[]) {
     for (const seq of seqs) void enqueue('Messages.Revoke', { conversation_id, seq });
   };
   openMenu(event, t.delete, [
-    {
+    !isSecret(conversation_id) && {
       icon: 'bin',
       name: t.deleteForMe,
       act: () => {

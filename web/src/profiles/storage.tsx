@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { signOutDevice } from '../api/http.ts';
 import { disconnect, connected } from '../api/socket.ts';
 import { clearSession, session, signOuts } from '../api/session.ts';
+import { hasEncryptedChats, loadChatScreens } from '../encryption/entry.tsx';
 import { deviceState } from '../encryption/state.ts';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
@@ -24,9 +25,11 @@ export async function estimateStorage() {
 /** losing appends a warning about unsent changes, if there are any. */
 const losing = (says: string) => (outbox.value.length ? `${says} ${t.wouldBeLost(outbox.value.length)}` : says);
 
+const losesEncryptedChats = () => deviceState.value === 'ready' && hasEncryptedChats.value;
+
 const leaving = () =>
   [
-    deviceState.value === 'ready' ? t.signOutEncrypted : t.signOutHereSays,
+    losesEncryptedChats() ? t.signOutEncrypted : t.signOutHereSays,
     loadLocalState().private?.length && t.signOutPlaces,
     !connected.value && t.signOutUnheard,
   ]
@@ -34,15 +37,21 @@ const leaving = () =>
     .join(' ');
 
 export const signOut = () =>
-  confirm(t.signOutHere, losing(leaving()), t.signOut, async () => {
-    disconnect();
-    await stopPush();
-    await signOutDevice();
-    signOuts.postMessage({ ...session(), token: '' });
-    clearSession();
-    await erase();
-    location.assign(location.pathname);
-  });
+  confirm(
+    t.signOutHere,
+    losing(leaving()),
+    t.signOut,
+    async () => {
+      disconnect();
+      await stopPush();
+      await signOutDevice();
+      signOuts.postMessage({ ...session(), token: '' });
+      clearSession();
+      await erase();
+      location.assign(location.pathname);
+    },
+    losesEncryptedChats() && <Lazy load={loadChatScreens} what="ShowRecoveryKey" quiet />,
+  );
 
 /** forgetAll asks for confirmation, then clears the cache and reloads. */
 const forgetAll = () =>

@@ -33,6 +33,10 @@ export async function checkAccount(ctx: Context) {
     );
     status = await ctx.call('Keys.Status', {});
   }
+  if (await isAbandoned(ctx, status)) {
+    await setIdentity(ctx, true);
+    status = await ctx.call('Keys.Status', {});
+  }
   if (holdsIdentity(ctx, status)) ctx.olm ??= await Olm.open(ctx, ctx.account!);
   if (!(holdsIdentity(ctx, status) && ctx.olm?.intact) && !(await linkWithKnownKey(ctx, status)))
     return ctx.setDevice('locked');
@@ -41,6 +45,15 @@ export async function checkAccount(ctx: Context) {
   await olm.replenish(await olm.publish([], fallback));
   await olm.fetchKeys([ctx.me]);
   ctx.setDevice('ready');
+}
+
+/**
+ * isAbandoned reports whether nobody can use the identity any longer: the user has signed out of all devices,
+ * and the empty vault shows that they never saved the recovery key or a backup.
+ */
+async function isAbandoned(ctx: Context, status: KeyStatusResponse): Promise<boolean> {
+  if (status.keys?.devices?.length || ctx.account || (await ctx.store.get(newRecoveryKey))) return false;
+  return !(await ctx.call('Vault.List', {})).items?.length;
 }
 
 export const holdsIdentity = ({ account }: Context, status: KeyStatusResponse) =>

@@ -25,3 +25,9 @@ test('scheduled jobs are coalesced, and retried until they succeed', async () =>
   await vi.runAllTimersAsync();
   expect(work).toHaveBeenCalledTimes(3);
 });
+
+test('a job that is long overdue runs at once', () => {
+  const timer = vi.spyOn(globalThis, 'setTimeout');
+  new Jobs(async () => {}, vi.fn()).schedule('a', vi.fn(), -Date.now());
+  expect(timer.mock.lastCall?.[1]).toBe(0);
+});

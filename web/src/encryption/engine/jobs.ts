@@ -47,7 +47,7 @@ export class Jobs {
    * are coalesced: the latest work runs at the earliest time.
    */
   schedule(key: string, work: Work, delay = 0, failures = 0) {
-    const due = Date.now() + Math.min(delay, maxDelay);
+    const due = Date.now() + Math.min(Math.max(0, delay), maxDelay); // setTimeout wraps both extremes around.
     const earlier = this.#scheduled.get(key);
     if (earlier) earlier.work = work;
     if (earlier && (earlier.due <= due || !earlier.timer)) return;

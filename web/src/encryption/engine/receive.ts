@@ -46,12 +46,18 @@ export const scheduleSync = (ctx: Context) => ctx.schedule('sync', () => syncDia
 export async function syncDialogs(ctx: Context) {
   for (let more = true; more; ) {
     const page = await ctx.call('Dialogs.Sync', { token: await ctx.store.get<string>('sync-token') });
-    if (page.reset) for (const chat of ctx.chats.values()) if (!chat.secret) distrustHistory(ctx, chat);
+    if (page.reset) restart(ctx);
     for (const synced of page.dialogs ?? []) await syncDialog(ctx, synced);
     ctx.store.put('sync-token', page.token);
     more = Boolean(page.more);
   }
   for (const chat of ctx.chats.values()) if (!chat.secret) scheduleCatchUp(ctx, chat);
+}
+
+/** restart forgets all positions. A server that was restored from a backup reuses seqs and roster versions. */
+function restart(ctx: Context) {
+  ctx.sessions.clear();
+  for (const chat of ctx.chats.values()) if (!chat.secret) distrustHistory(ctx, Object.assign(chat, { seen: 0 }));
 }
 
 /** distrustHistory makes the next catch-up compare all local messages with the server's. */

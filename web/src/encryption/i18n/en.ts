@@ -21,7 +21,8 @@ export const en = {
   waits: {
     pending: (name: string) =>
       `Waiting for ${name} to come online. The chat starts only if they accept messages from you.`,
-    no_device: (name: string) => `${name} hasn’t set up encryption yet. Your messages will be sent when they do.`,
+    no_device: (name: string) =>
+      `${name} has no device set up for encryption. Your messages will be sent when they do.`,
     mailbox_full: (name: string) => `${name} can’t receive more messages right now. Yours will be sent later.`,
   },
   undecrypted: {
@@ -40,7 +41,8 @@ export const en = {
   clearSays: (name: string) => `All messages will be deleted for you and ${name}. This can’t be undone.`,
   endSays: (name: string) => `The chat and its messages will be deleted for you and ${name}. This can’t be undone.`,
   locked: 'Link this device to read and send encrypted messages.',
-  unsupported: 'Encryption isn’t available. It’s turned off on this server, or this browser doesn’t support it.',
+  unsupported:
+    'Encryption isn’t available. It needs an HTTPS address and a recent browser, and the server must allow it.',
   starting: 'Setting up encryption…',
   saveKeyPrompt: 'Save your recovery key, so you can use encrypted chats on a new device.',
 

@@ -12,7 +12,7 @@ export const zh: Strings = {
     '服务器无法读取此聊天，因此不支持投票、置顶消息、转发、定时发送、链接预览、翻译和助手。文件可在 30 天内下载。',
   waits: {
     pending: (name) => `正在等待${name}上线。只有对方接收你的消息，聊天才会开始。`,
-    no_device: (name) => `${name}尚未设置加密。对方设置后，你的消息就会发出。`,
+    no_device: (name) => `${name}目前没有已设置加密的设备。对方设置后，你的消息就会发出。`,
     mailbox_full: (name) => `${name}暂时无法接收更多消息。你的消息将稍后发出。`,
   },
   undecrypted: {
@@ -31,7 +31,7 @@ export const zh: Strings = {
   clearSays: (name) => `将为你和${name}删除所有消息。此操作无法撤销。`,
   endSays: (name) => `将为你和${name}删除此聊天及其消息。此操作无法撤销。`,
   locked: '关联此设备后即可收发加密消息。',
-  unsupported: '加密不可用：此服务器已关闭加密，或此浏览器不支持。',
+  unsupported: '加密不可用。加密需要 HTTPS 地址和较新的浏览器，且须由服务器启用。',
   starting: '正在设置加密…',
   saveKeyPrompt: '请保存恢复密钥，以便在新设备上使用加密聊天。',
 

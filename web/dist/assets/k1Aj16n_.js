@@ -1,1 +1,0 @@
-import{n as e,t}from"./kClP7-aw.js";import{qa as n}from"./first-DRan7RtW.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kC5DkkuD.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kDOysREA.js`),[]),"./i18n/zh.ts":()=>n(()=>import(`./kByKP4Bh.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

@@ -1,1 +1,0 @@
-import{Bi as e,Yi as t,xr as n}from"./first-DRan7RtW.js";import{t as r}from"./kBMlOiqK.js";var i=e=>n(r.switchAsk,r.switchSays(e.user),r.switchAccount,()=>{t(e).then(e=>e?location.reload():a())});function a(){e.value=r.ended.invalid.title}export{i as askToSwitch,a as refuseLink};

@@ -1,1 +1,0 @@
-export{t as AskAssistant,n as AskForAdvice,r as messageGrant}from"./kD6h3X5S.js";

@@ -1,1 +1,0 @@
-export{t as Person}from"./kDLx98_J.js";

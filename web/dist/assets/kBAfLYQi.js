@@ -1,1 +1,0 @@
-import{Ca as e,ha as t,kr as n,ma as r,uo as i}from"./first-DRan7RtW.js";import{t as a}from"./kDUN-_Df.js";import{n as o}from"./kD46i02v.js";function s({path:[s,c=``,l]}){let u=e.value&&n.value!==`starting`;return i(()=>{u&&(location.replace(s===`link`?t(`encryption`):r(c)),s===`link`?a(c):o(c,l))},[u,s,c,l]),null}export{s as EncryptionLink};

@@ -1,1 +1,0 @@
-export{t as ShortcutSheet}from"./kBU2r8dJ.js";

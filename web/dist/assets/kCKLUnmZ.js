@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kBRRGHWg.js","assets/first-DRan7RtW.js","assets/kXKyaHtl.js","assets/first-CT8e0b6l.css"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kClP7-aw.js";import{qa as n}from"./first-DRan7RtW.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kBUi6PYW.js`),[]),"./i18n/ru.ts":()=>n(()=>import(`./kBRRGHWg.js`),__vite__mapDeps([0,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kCXgSyDA.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

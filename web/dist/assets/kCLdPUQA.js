@@ -1,1 +1,0 @@
-export{t as inviteSheet}from"./ke9Pctq9.js";

@@ -1,0 +1,1 @@
+export{t as AddressBook}from"./kCd67cHU.js";

@@ -1,1 +1,0 @@
-export{t as SelectionBar,n as textOfMessages}from"./k3p5Yb0Z.js";

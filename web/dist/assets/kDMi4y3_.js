@@ -1,1 +1,0 @@
-export{t as GeneratedMessage,n as OpenAnswers,r as Stop}from"./kCi2q8SO.js";

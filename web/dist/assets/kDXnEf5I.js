@@ -1,1 +1,0 @@
-import{eo as e,pn as t}from"./first-DRan7RtW.js";var n=e(()=>!t.value.length||t.value.includes(`listed_page`));export{n as t};

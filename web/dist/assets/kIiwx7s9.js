@@ -1,1 +1,0 @@
-import{aa as e,io as t,ra as n}from"./first-DRan7RtW.js";var r=e=>`once:${e.conversation_id}:${e.seq}:`,i=t(new Map),a=e=>i.value.get(r(e));function o(t,n){i.value=new Map(i.value).set(r(t),n),e(r(t),n)}async function s(e){let t=(await n(r(e))).get(r(e));t!==void 0&&t<(a(e)??1/0)&&(i.value=new Map(i.value).set(r(e),t))}export{s as n,o as r,a as t};

@@ -1,1 +1,0 @@
-import{Ca as e,io as t,ro as n}from"./first-DRan7RtW.js";var r=t(void 0);async function i(){let e=await fetch(`/map.json`);if(!e.ok)return;let t=await e.json();r.value=t.tile_url?t:null}n(()=>{e.value&&r.value===void 0&&i().catch(()=>{})});export{r as t};

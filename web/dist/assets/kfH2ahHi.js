@@ -1,1 +1,0 @@
-import{t as e}from"./kfEnBqrl.js";import{t}from"./kDxpo80I.js";import{Er as n,la as r}from"./first-DRan7RtW.js";var i=({dialog:i})=>n(e,{dialog:i,group:t(i.conversation_id),first:r.value.at===`tribes`?r.value.path[2]:void 0});export{i as TribeMembers};
