@@ -56,7 +56,7 @@ for (const colorScheme of ['light', 'dark']) {
     await ann.log.getByText('hello').click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Reply' }).waitFor();
     await look('the menu of a message');
-    await page.getByRole('button', { name: 'Add' }).click();
+    await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('menuitem', { name: 'Poll' }).click();
     await page.getByRole('dialog', { name: 'New poll' }).waitFor();
     await look('a new poll');
@@ -236,7 +236,7 @@ browserTest('one reacts, votes, forwards and pins by keyboard alone', async (fix
   await keyboard.press('Enter');
   await bob.log.getByRole('button', { name: '❤️, 1' }).waitFor({ state: 'detached' });
 
-  await tabTo(ann, ann.page.getByRole('button', { name: 'Add' }));
+  await tabTo(ann, ann.page.getByRole('button', { name: 'Add', exact: true }));
   await choose(ann, 'Poll');
   await hasFocus(ann.page.getByRole('textbox', { name: 'Question' }));
   await keyboard.type('Which boat?');

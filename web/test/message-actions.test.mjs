@@ -10,7 +10,7 @@ browserTest('people vote, see how the vote stands, and that it is over', async (
   await fixture.group('Lunch', ann, bob);
   await ann.opens('Lunch');
   await bob.opens('Lunch');
-  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
   await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
   const form = ann.page.getByRole('dialog', { name: 'New poll' });
   await form.getByRole('textbox', { name: 'Question' }).fill('Where?');
@@ -127,7 +127,7 @@ browserTest('after a start without a network, votes and reactions come when it i
 
 browserTest('a sheet with text in it outlasts a click beside it, but not the way back', async (fixture) => {
   const { ann } = await fixture.chat();
-  await ann.page.getByRole('button', { name: 'Add' }).click();
+  await ann.page.getByRole('button', { name: 'Add', exact: true }).click();
   await ann.page.getByRole('menuitem', { name: 'Poll' }).click();
   const question = ann.page.getByRole('textbox', { name: 'Question' });
   await question.fill('Where?');
