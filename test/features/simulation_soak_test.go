@@ -34,13 +34,14 @@ var boundedTables = map[string]string{
 
 // messageTables lists the tables that grow while messages are kept, and the reason.
 var messageTables = map[string]string{
-	"Log HISTORY":     "the messages",
-	"Reaction":        "a part of a message",
-	"ReactionCounts":  "a part of a message",
-	"ForwardedCopies": "a part of a message that was forwarded",
-	"ForwardedFrom":   "a part of a copy",
-	"HiddenCount":     "a part of a message that somebody has deleted for themselves",
-	"PinnedMessage":   "a part of a message, and 100 at most in a conversation",
+	"Log HISTORY":      "the messages",
+	"Reaction":         "a part of a message",
+	"ReactionCounts":   "a part of a message",
+	"ForwardedCopies":  "a part of a message that was forwarded",
+	"ForwardedFrom":    "a part of a copy",
+	"HiddenCount":      "a part of a message that somebody has deleted for themselves",
+	"PinnedMessage":    "a part of a message, and 100 at most in a conversation",
+	"GroupActivityRow": "a line of the history, such as a join, which expires with the messages around it",
 }
 
 // TestSoak simulates four months of a town. When all windows of the policy have passed once,
