@@ -320,6 +320,7 @@ browserTest('encryption: chats continue after a restore, and after the only devi
   await has(bob, talk, 'kept', 'lost 1', 'lost 2');
   await has(ann, talk, 'kept', 'lost 1', 'lost 2');
 
+  for (const user of [ann, bob]) user.link.wasDown = true;
   await fixture.server.restoreBackup(join(backups, 'early'));
   await has(bob, talk, 'kept');
   await has(ann, talk, 'kept');

@@ -23,7 +23,7 @@ const keys: Record<keyof typeof t.shortcuts, string[][]> = {
 };
 
 export const Shortcuts = () => (
-  <ul class="card rows shortcuts">
+  <ul class="card rows shortcuts" tabIndex={0}>
     {(Object.keys(keys) as (keyof typeof keys)[]).map((what) => (
       <li key={what}>
         <span class="grow">{t.shortcuts[what]}</span>

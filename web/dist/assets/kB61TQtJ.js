@@ -1,1 +1,0 @@
-export{t as errorText}from"./kDMIf1XS.js";

@@ -1,1 +1,0 @@
-export{o as withReauthentication}from"./kVpu60dH.js";

@@ -1,2 +1,0 @@
-const __vite__mapDeps=(i,m=__vite__mapDeps,d=(m.f||(m.f=["assets/kDea7DIu.js","assets/first-CKRThUCO.js","assets/kXKyaHtl.js","assets/first-CT8e0b6l.css","assets/kDyvQfnm.js"])))=>i.map(i=>d[i]);
-import{n as e,t}from"./kB5rJVe4.js";import{Ja as n}from"./first-CKRThUCO.js";var r=await t(t=>e(Object.assign({"./i18n/en.ts":()=>n(()=>import(`./kDea7DIu.js`),__vite__mapDeps([0,1,2,3])),"./i18n/ru.ts":()=>n(()=>import(`./kDyvQfnm.js`),__vite__mapDeps([4,1,2,3])),"./i18n/zh.ts":()=>n(()=>import(`./kByNA_BQ.js`),[])}),`./i18n/${t}.ts`,3));export{r as t};

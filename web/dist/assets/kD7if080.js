@@ -1,1 +1,0 @@
-export{t as AddressBook}from"./kCd67cHU.js";

@@ -1,1 +1,0 @@
-export{t as ReminderBanner,n as Reminders}from"./kD2TOkX8.js";

@@ -1,0 +1,1 @@
+export{t as PersonActions,n as confirmBlock,r as unblock}from"./kBdcsJqN.js";

@@ -1,0 +1,1 @@
+export{o as withReauthentication}from"./kB9W7Raq.js";
