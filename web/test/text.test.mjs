@@ -131,13 +131,13 @@ browserTest('a pile of accents covers nothing around its message, or its bio', a
 });
 
 browserTest('a refusal is in the language of the page', async (fixture) => {
-  const [ann, bob] = [await fixture.person('Ann', { locale: 'zh' }), await fixture.apiUser('Bob')];
-  const { conversation_id } = await ann.call('Directs.Open', { user_id: bob.id });
-  for (const text of ['一', '二', '三']) await ann.says(conversation_id, text);
-  await ann.page.getByRole('link', { name: 'Bob' }).click();
-  await ann.page.getByRole('textbox').fill('四');
-  await ann.page.keyboard.press('Enter');
-  await ann.page.getByText('最多只能发送 3 条消息').waitFor();
+  const ann = await fixture.person('Ann', { locale: 'zh' });
+  for (let i = 0; i < 6; i++) {
+    await fixture.group(`Club ${i}`, ann);
+    await ann.page.getByRole('link', { name: `Club ${i}` }).click({ button: 'right' });
+    await ann.page.getByRole('menuitem', { name: '置顶', exact: true }).click();
+  }
+  await ann.page.getByText('最多置顶 5 个聊天').waitFor();
 });
 
 browserTest('a long name does not push the mark of a scammer off the screen', async (fixture) => {
