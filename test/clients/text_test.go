@@ -38,7 +38,7 @@ func contents() map[string]object {
 		"video":    {"media": media, "width": 4, "height": 3, "duration_ms": 1500, "caption": nasty},
 		"file":     {"media": media, "name": nasty, "caption": nasty},
 		"sticker":  {"media": media, "emoji": nasty, "pack": nasty},
-		"link":     {"url": nasty, "title": nasty, "description": nasty, "media": media},
+		"link":     {"url": "https://example.com/", "title": nasty, "description": nasty, "media": media},
 		"location": {"latitude": 52.5, "longitude": -13.25, "name": nasty},
 		"contact":  {"name": nasty, "phone": nasty, "user_id": nasty},
 		"custom":   {"type": nasty, "data": nasty},

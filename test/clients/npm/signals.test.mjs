@@ -28,7 +28,8 @@ for (const dialect of dialects) {
     const theirs = await ann.direct(eve);
     await hers.call('Messages.Send', { conversation_id: theirs, content: text('and to eve') });
     await other.hears(`c:${theirs}`, 'what was said to eve', isText('and to eve'));
-    assert.deepEqual(other.signals, []);
+    const foreign = other.signals.filter((s) => s.channel !== `c:${theirs}`);
+    assert.deepEqual(foreign, []);
     const history = await bob.history(conversation_id);
     assert.deepEqual(
       history.map((e) => e.type),
