@@ -7,6 +7,7 @@
 package keys
 
 import (
+	"cmp"
 	"time"
 
 	"kith/actors/entity"
@@ -69,13 +70,11 @@ func setIdentity(tx *entity.Tx, req *pb.SetIdentityRequest) (*pb.SetIdentityResp
 	if err := requireEnabled(tx); err != nil {
 		return nil, err
 	}
-	for _, err := range []error{
+	if err := cmp.Or(
 		validateKey("master_key", req.MasterKey, maxKeyBytes), validateKey("self_signing_key", req.SelfSigningKey, maxKeyBytes),
 		validateKey("user_signing_key", req.UserSigningKey, maxKeyBytes), validateKey("secrets", string(req.Secrets), maxKeyBytes),
-	} {
-		if err != nil {
-			return nil, err
-		}
+	); err != nil {
+		return nil, err
 	}
 	switch old, exists := user.Identities.Get(tx); {
 	case old.GetMasterKey() == req.MasterKey:
@@ -100,12 +99,12 @@ func requireEnabled(tx *entity.Tx) error {
 	return user.Claim(tx, tx.Caller().User)
 }
 
-func validateKey(field, value string, mostBytes int) error {
+func validateKey(field, value string, maxBytes int) error {
 	switch {
 	case value == "":
 		return entity.ErrFieldRequired.With(field)
-	case len(value) > mostBytes:
-		return entity.ErrFieldTooLarge.With(field, mostBytes)
+	case len(value) > maxBytes:
+		return entity.ErrFieldTooLarge.With(field, maxBytes)
 	}
 	return nil
 }

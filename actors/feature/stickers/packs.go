@@ -16,7 +16,7 @@ func createPack(tx *entity.Tx, req *pb.CreateStickerPackRequest) (*pb.CreateStic
 		return nil, err
 	}
 	library := libraries.Edit(tx)
-	// Numbers are based on the time, so that a new account with an erased user's ID does not reuse them.
+	// Pack IDs are timestamps, so that a new account with an erased user's ID does not reuse them.
 	library.LastId = max(library.LastId+1, uint64(max(0, tx.Now().UnixMilli())))
 	key := pb.OwnStickerPackKey{Id: library.LastId}
 	pack, err := newPack(tx, key, req.Title, req.Stickers)

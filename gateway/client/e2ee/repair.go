@@ -12,7 +12,7 @@ const (
 	repairWindow = 30 * 24 * time.Hour
 	// maxRepairSeqs limits the seqs in one request.
 	maxRepairSeqs = 100
-	// maxQueuedRepairs limits the unanswered seqs of one device. It repeats the requests that are dropped.
+	// maxQueuedRepairs limits the seqs queued for one requesting device. That device repeats any dropped request.
 	maxQueuedRepairs = 10 * maxRepairSeqs
 )
 
