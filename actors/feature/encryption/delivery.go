@@ -1,7 +1,6 @@
 package encryption
 
 import (
-	"iter"
 	"math"
 	"slices"
 
@@ -9,6 +8,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/user"
 )
@@ -17,28 +17,28 @@ var deliveries = entity.TableBy[pb.DeliveryStateKey]()
 
 // rosterNumbers yields the user numbers of a group's current members, or of both users of a direct
 // conversation. A closed side must look like a user who is offline.
-func rosterNumbers(v entity.Viewer) iter.Seq[uint64] {
-	if conversation.Of(v).Type != pb.Conversation_DIRECT {
-		return currentNumbers(v)
+func rosterNumbers(v entity.Viewer) []uint64 {
+	if conversation.Of(v).Type == pb.Conversation_DIRECT {
+		return allNumbers.Of(v)
 	}
-	return func(yield func(uint64) bool) {
-		for key := range conversation.Members.Scan(v, nil) {
-			if !yield(key.User) {
-				return
-			}
-		}
-	}
+	return currentNumbers.Of(v)
 }
 
-func currentNumbers(v entity.Viewer) iter.Seq[uint64] {
-	return func(yield func(uint64) bool) {
-		for key := range conversation.CurrentMembers.Scan(v, nil) {
-			if !yield(key.User) {
-				return
-			}
+// These lists are cached, because every Ack needs one of them.
+var (
+	allNumbers = entity.NewDerived(conversation.Members, func(v entity.Viewer) (numbers []uint64) {
+		for key := range conversation.Members.Scan(v, nil) {
+			numbers = append(numbers, key.User)
 		}
-	}
-}
+		return numbers
+	})
+	currentNumbers = entity.NewDerived(conversation.CurrentMembers, func(v entity.Viewer) (numbers []uint64) {
+		for key := range conversation.CurrentMembers.Scan(v, nil) {
+			numbers = append(numbers, key.User)
+		}
+		return numbers
+	})
+)
 
 // setAddresses starts a new address at its member's position. The address is therefore entitled to the
 // messages that none of the member's devices has stored yet.
@@ -69,7 +69,7 @@ func setAddresses(tx *entity.Tx, req *pb.SetAddressesRequest) (*pb.SetAddressesR
 	info := conversation.Info.Edit(tx)
 	info.Roster++
 	conversation.Info.Put(tx, info)
-	tx.SignalAnonymous(slices.Collect(currentNumbers(tx)), &pb.RosterChanged{})
+	tx.SignalAnonymous(currentNumbers.Of(tx), &pb.RosterChanged{})
 	eraseCiphertext(tx)
 	return &pb.SetAddressesResponse{}, nil
 }
@@ -97,17 +97,20 @@ func ack(tx *entity.Tx, req *pb.AckEncryptedRequest) (*pb.AckEncryptedResponse, 
 	case req.Seq > device.Acked:
 		device.Acked, row.Acked = req.Seq, max(row.Acked, req.Seq)
 		deliveries.Put(tx, key, row)
-		eraseCiphertext(tx)
+		eraseDelivered(tx)
 	}
 	return &pb.AckEncryptedResponse{}, nil
 }
 
 // deliveredThrough returns the seq up to which every device has stored the messages. It stops early once that
 // is at most floor. A member without devices counts as one device, so messages wait for their next one.
-func deliveredThrough(v entity.Viewer, floor uint64) uint64 {
+func deliveredThrough(tx *entity.Tx, floor uint64) uint64 {
+	if entity.QueryMutant(tx, mutant.CiphertextLost) {
+		return tx.Head().Seq
+	}
 	through := uint64(math.MaxUint64)
-	for number := range rosterNumbers(v) {
-		row, _ := deliveries.Get(v, pb.DeliveryStateKey{User: number})
+	for _, number := range rosterNumbers(tx) {
+		row, _ := deliveries.Get(tx, pb.DeliveryStateKey{User: number})
 		through = min(through, row.GetAcked())
 		for _, device := range row.GetDevices() {
 			through = min(through, device.Acked)

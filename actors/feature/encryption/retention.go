@@ -5,7 +5,6 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
-	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/policy"
 )
@@ -19,6 +18,8 @@ const (
 	ciphertextTTL = 30 * day
 	// batchSize limits the messages that one Step erases, and separately those that it deletes.
 	batchSize = 100
+	// maxPointReads is the number of events above which one scan is cheaper than a read per event.
+	maxPointReads = 4
 )
 
 var metadataTTL = policy.NewDuration("encrypted_metadata_ttl", 90*day, policy.Setting[time.Duration]{Min: ciphertextTTL, Max: 1095 * day,
@@ -89,10 +90,31 @@ func eraseCiphertext(tx *entity.Tx) (more bool) {
 	old, _ := states.Get(tx)
 	from := old.GetErasedThrough()
 	delivered := deliveredThrough(tx, from)
-	if entity.QueryMutant(tx, mutant.CiphertextLost) {
-		delivered = tx.Head().Seq
-	}
 	batch := messagesAfter(tx, from, func(e *entity.Event) bool { return e.Seq <= delivered || isOlder(tx, e, ciphertextTTL) })
+	return eraseBatch(tx, batch)
+}
+
+// eraseDelivered is a faster eraseCiphertext for Ack, which usually completes the delivery of at most a few
+// messages. It reads those by seq instead of scanning the log (kith load direct --encrypted).
+func eraseDelivered(tx *entity.Tx) {
+	state, _ := states.Get(tx)
+	from := state.GetErasedThrough()
+	through := deliveredThrough(tx, from)
+	if through > from+maxPointReads {
+		eraseCiphertext(tx)
+		return
+	}
+	var batch []*entity.Event
+	for seq := from + 1; seq <= through; seq++ {
+		if e := tx.Event(seq); e != nil && e.Type.Class == pb.Class_HISTORY {
+			batch = append(batch, e)
+		}
+	}
+	eraseBatch(tx, batch)
+}
+
+// eraseBatch erases the ciphertext of the next messages. If the batch is full, it sets the timer to continue.
+func eraseBatch(tx *entity.Tx, batch []*entity.Event) (more bool) {
 	if len(batch) == 0 {
 		return false
 	}
