@@ -51,8 +51,8 @@ var imports = map[string]string{
 	"actors/entity":                "actors/pb actors/policy actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
 	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/text actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
-	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                       // Only for tests: no package may import it.
+	"actors/feature/":              "actors/conversation actors/user actors/trust actors/text actors/phonenumber actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
+	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim",                                                                                    // Only for tests: no package may import it.
 	"actors/host":                  "actors/entity actors/tenancy actors/pb actors/policy actors/mutant",
 	"actors/invoke":                "actors/entity",
 	"actors/mutant":                "",
@@ -63,6 +63,7 @@ var imports = map[string]string{
 	"actors/sim":                   "actors/entity actors/tenancy actors/host actors/pb actors/policy storage actors/mutant",
 	"actors/tenancy":               "actors/entity actors/policy",
 	"actors/text":                  "actors/entity",
+	"actors/trust":                 "actors/conversation actors/user actors/entity actors/pb actors/policy actors/mutant",
 	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 
 	"gateway/auth":           "actors/entity actors/pb actors/phonenumber actors/policy storage/keyfile",
@@ -138,7 +139,7 @@ var upwardImports = map[string]string{
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
+var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/trust", "actors/text", "actors/phonenumber", "actors/feature", "actors/feature/", "docs/example", "servers"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.

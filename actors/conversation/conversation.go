@@ -17,7 +17,7 @@ var (
 	Info           = entity.OneRow[pb.Conversation]()
 	Members        = entity.TableBy[pb.MemberKey]()        // current and former members
 	CurrentMembers = entity.TableBy[pb.CurrentMemberKey]() // current members only
-	Admins         = entity.TableBy[pb.StaffKey]()         // current admins, and the owner
+	Admins         = entity.TableBy[pb.AdminKey]()         // current admins, and the owner
 	Numbers        = entity.TableBy[pb.MemberNumberKey]()
 
 	// Bans and Attributes are written by the groups feature.

@@ -29,8 +29,8 @@ func EraseMember(tx *entity.Tx, m *pb.Member) (from, through uint64) {
 		info.Large = info.Large && int(info.Members) >= smallBelow.Of(tx)
 		CurrentMembers.Delete(tx, pb.CurrentMemberKey(key))
 	}
-	if Admins.Has(tx, pb.StaffKey(key)) {
-		Admins.Delete(tx, pb.StaffKey(key))
+	if Admins.Has(tx, pb.AdminKey(key)) {
+		Admins.Delete(tx, pb.AdminKey(key))
 	}
 	Members.Delete(tx, key)
 	Numbers.Delete(tx, pb.MemberNumberKey{Member: m.Number})

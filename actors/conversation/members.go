@@ -177,11 +177,11 @@ func editOrCreateMember(tx *entity.Tx, info *pb.Conversation, user string) (pb.M
 func putMember(tx *entity.Tx, key pb.MemberKey, m *pb.Member) {
 	Members.Put(tx, key, m)
 	switch staff := m.Role >= pb.Role_ADMIN; {
-	case staff == Admins.Has(tx, pb.StaffKey(key)):
+	case staff == Admins.Has(tx, pb.AdminKey(key)):
 	case staff:
-		Admins.Put(tx, pb.StaffKey(key), &pb.Staff{})
+		Admins.Put(tx, pb.AdminKey(key), &pb.Admin{})
 	default:
-		Admins.Delete(tx, pb.StaffKey(key))
+		Admins.Delete(tx, pb.AdminKey(key))
 	}
 }
 

@@ -59,7 +59,7 @@ func (c *verifier) members() {
 		if here, ok := CurrentMembers.Get(c, pb.CurrentMemberKey(key)); ok != isCurrent(m) || ok && here.From != last.From {
 			c.report("member %d does not match the current member index", m.Number)
 		}
-		if Admins.Has(c, pb.StaffKey(key)) != (m.Role >= pb.Role_ADMIN) {
+		if Admins.Has(c, pb.AdminKey(key)) != (m.Role >= pb.Role_ADMIN) {
 			c.report("member %d does not match the admin index", m.Number)
 		}
 		if last.From > c.info.GetLatestFrom() || m.Since > head {

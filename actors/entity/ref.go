@@ -36,6 +36,9 @@ func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district}
 // Meeting returns the Ref of a meeting point.
 func Meeting(t Tenant, point uint64) Ref { return Ref{t, pb.Kind_MEETING, point} }
 
+// Case returns the Ref of a case.
+func Case(t Tenant, id uint64) Ref { return Ref{t, pb.Kind_CASE, id} }
+
 // IsExternal reports whether r addresses a consumer or an external server rather than an entity.
 func (r Ref) IsExternal() bool { return r.Kind == pb.Kind_OUTSIDE }
 

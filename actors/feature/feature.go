@@ -9,6 +9,7 @@ import (
 	"kith/actors/feature/assistants"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
+	"kith/actors/feature/cases"
 	"kith/actors/feature/catchup"
 	"kith/actors/feature/channels"
 	"kith/actors/feature/comments"
@@ -49,9 +50,11 @@ import (
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
 	"kith/actors/feature/rooms"
+	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
 	"kith/actors/feature/search"
 	"kith/actors/feature/signin"
+	"kith/actors/feature/staff"
 	"kith/actors/feature/stickers"
 	"kith/actors/feature/tenants"
 	"kith/actors/feature/terms"
@@ -118,6 +121,9 @@ var All = []entity.Feature{
 	timers.Feature,
 	modes.Feature,
 	live.Feature,
+	staff.Feature,
+	cases.Feature,
+	sanctions.Feature,
 	accounts.Feature,
 	accessories.Feature,
 	encounters.Feature,

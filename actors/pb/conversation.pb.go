@@ -1123,27 +1123,27 @@ func (x *CurrentMember) GetFrom() uint64 {
 	return 0
 }
 
-// Staff indexes the current admins and the owner, so that listing them does not scan all members.
-type Staff struct {
+// Admin indexes the current admins and the owner, so that listing them does not scan all members.
+type Admin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Staff) Reset() {
-	*x = Staff{}
+func (x *Admin) Reset() {
+	*x = Admin{}
 	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Staff) String() string {
+func (x *Admin) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Staff) ProtoMessage() {}
+func (*Admin) ProtoMessage() {}
 
-func (x *Staff) ProtoReflect() protoreflect.Message {
+func (x *Admin) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_conversation_conversation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1155,8 +1155,8 @@ func (x *Staff) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Staff.ProtoReflect.Descriptor instead.
-func (*Staff) Descriptor() ([]byte, []int) {
+// Deprecated: Use Admin.ProtoReflect.Descriptor instead.
+func (*Admin) Descriptor() ([]byte, []int) {
 	return file_actors_conversation_conversation_proto_rawDescGZIP(), []int{10}
 }
 
@@ -2021,7 +2021,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"lastSentAt:t\x9a\xb5\x18p\b\x10\x1aDto control who can read and send messages, and to show who sent them*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\x87\x01\n" +
 	"\rCurrentMember\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from:b\x9a\xb5\x18^\b\x14\x1a2to deliver messages and updates to current members*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\\\n" +
-	"\x05Staff:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +
+	"\x05Admin:S\x9a\xb5\x18O\b\x1c\x1a#to list a chat’s owner and admins*\x1dconversations/<id>/membership0\x01@\x01J\x01\x03X\x01\"\xa7\x01\n" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
@@ -2173,7 +2173,7 @@ var file_actors_conversation_conversation_proto_goTypes = []any{
 	(*Interval)(nil),             // 14: kith.v1.Interval
 	(*Member)(nil),               // 15: kith.v1.Member
 	(*CurrentMember)(nil),        // 16: kith.v1.CurrentMember
-	(*Staff)(nil),                // 17: kith.v1.Staff
+	(*Admin)(nil),                // 17: kith.v1.Admin
 	(*MemberNumber)(nil),         // 18: kith.v1.MemberNumber
 	(*Conversation)(nil),         // 19: kith.v1.Conversation
 	(*Permissions)(nil),          // 20: kith.v1.Permissions

@@ -41,21 +41,21 @@ func (CurrentMemberKey) TakeFrom(b Key) (k CurrentMemberKey, rest Key) {
 	return k, b
 }
 
-// StaffKey is the key of a row of Staff.
-type StaffKey struct {
+// AdminKey is the key of a row of Admin.
+type AdminKey struct {
 	User uint64
 }
 
 // Row identifies the row type of this key. It always returns nil.
-func (StaffKey) Row() *Staff { return nil }
+func (AdminKey) Row() *Admin { return nil }
 
 // AppendTo appends the encoded key to b.
-func (k StaffKey) AppendTo(b Key) Key {
+func (k AdminKey) AppendTo(b Key) Key {
 	return b.U64(k.User)
 }
 
 // TakeFrom decodes a key from the start of b, and returns the remaining bytes.
-func (StaffKey) TakeFrom(b Key) (k StaffKey, rest Key) {
+func (AdminKey) TakeFrom(b Key) (k AdminKey, rest Key) {
 	k.User, b = b.TakeU64()
 	return k, b
 }

@@ -243,11 +243,11 @@ func (m *CurrentMember) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
-func (m *Staff) CloneVT() *Staff {
+func (m *Admin) CloneVT() *Admin {
 	if m == nil {
-		return (*Staff)(nil)
+		return (*Admin)(nil)
 	}
-	r := new(Staff)
+	r := new(Admin)
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -255,7 +255,7 @@ func (m *Staff) CloneVT() *Staff {
 	return r
 }
 
-func (m *Staff) CloneMessageVT() proto.Message {
+func (m *Admin) CloneMessageVT() proto.Message {
 	return m.CloneVT()
 }
 
@@ -1117,7 +1117,7 @@ func (m *CurrentMember) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
-func (m *Staff) MarshalVT() (dAtA []byte, err error) {
+func (m *Admin) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
 	}
@@ -1130,12 +1130,12 @@ func (m *Staff) MarshalVT() (dAtA []byte, err error) {
 	return dAtA[:n], nil
 }
 
-func (m *Staff) MarshalToVT(dAtA []byte) (int, error) {
+func (m *Admin) MarshalToVT(dAtA []byte) (int, error) {
 	size := m.SizeVT()
 	return m.MarshalToSizedBufferVT(dAtA[:size])
 }
 
-func (m *Staff) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+func (m *Admin) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m == nil {
 		return 0, nil
 	}
@@ -2114,7 +2114,7 @@ func (m *CurrentMember) SizeVT() (n int) {
 	return n
 }
 
-func (m *Staff) SizeVT() (n int) {
+func (m *Admin) SizeVT() (n int) {
 	if m == nil {
 		return 0
 	}
@@ -3947,7 +3947,7 @@ func (m *CurrentMember) UnmarshalVT(dAtA []byte) error {
 	}
 	return nil
 }
-func (m *Staff) UnmarshalVT(dAtA []byte) error {
+func (m *Admin) UnmarshalVT(dAtA []byte) error {
 	l := len(dAtA)
 	iNdEx := 0
 	for iNdEx < l {
@@ -3970,10 +3970,10 @@ func (m *Staff) UnmarshalVT(dAtA []byte) error {
 		fieldNum := int32(wire >> 3)
 		wireType := int(wire & 0x7)
 		if wireType == 4 {
-			return fmt.Errorf("proto: Staff: wiretype end group for non-group")
+			return fmt.Errorf("proto: Admin: wiretype end group for non-group")
 		}
 		if fieldNum <= 0 {
-			return fmt.Errorf("proto: Staff: illegal tag %d (wire type %d)", fieldNum, wire)
+			return fmt.Errorf("proto: Admin: illegal tag %d (wire type %d)", fieldNum, wire)
 		}
 		switch fieldNum {
 		default:

@@ -38,6 +38,8 @@ const (
 	Kind_CELL Kind = 5
 	// A meeting point, which matches the encounter tokens that two phones report.
 	Kind_MEETING Kind = 6
+	// A report, appeal or request that a person must decide.
+	Kind_CASE Kind = 7
 )
 
 // Enum value maps for Kind.
@@ -50,6 +52,7 @@ var (
 		4: "NAME",
 		5: "CELL",
 		6: "MEETING",
+		7: "CASE",
 	}
 	Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -59,6 +62,7 @@ var (
 		"NAME":             4,
 		"CELL":             5,
 		"MEETING":          6,
+		"CASE":             7,
 	}
 )
 
@@ -1288,7 +1292,7 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x0e\n" +
 	"\x02en\x18\x02 \x01(\tR\x02en\x12\x0e\n" +
 	"\x02ru\x18\x03 \x01(\tR\x02ru\x12\x0e\n" +
-	"\x02zh\x18\x04 \x01(\tR\x02zh*f\n" +
+	"\x02zh\x18\x04 \x01(\tR\x02zh*p\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04USER\x10\x01\x12\x10\n" +
@@ -1296,7 +1300,8 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\aOUTSIDE\x10\x03\x12\b\n" +
 	"\x04NAME\x10\x04\x12\b\n" +
 	"\x04CELL\x10\x05\x12\v\n" +
-	"\aMEETING\x10\x06*C\n" +
+	"\aMEETING\x10\x06\x12\b\n" +
+	"\x04CASE\x10\a*C\n" +
 	"\x05Class\x12\x15\n" +
 	"\x11CLASS_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aHISTORY\x10\x01\x12\n" +

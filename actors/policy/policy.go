@@ -42,6 +42,8 @@ type Policy struct {
 	Terms *Terms
 	// RunBy is the operator's name and contact details, as one line shown to users.
 	RunBy string
+	// Calendar defines the business days for the deadlines of cases.
+	Calendar Calendar
 	// Push lists the tenant's push notification providers.
 	Push PushProviders
 	// Assistants lists the tenant's AI assistants.

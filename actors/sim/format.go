@@ -26,6 +26,7 @@ func Format(out entity.Outcome) string {
 // printer formats outcomes. The zero value prints raw IDs; scripts register names for them.
 type printer struct {
 	strings.Builder
+	brief         bool // omit asks and tells
 	indent        string
 	conversations map[uint64]string // names of conversations, by number
 	users         map[uint64]string
@@ -65,6 +66,9 @@ func (p *printer) outcome(out entity.Outcome) {
 
 // asks prints the queries that a Step is waiting for.
 func (p *printer) asks(questions []*entity.PendingAsk) {
+	if p.brief {
+		return
+	}
 	for _, q := range questions {
 		to := "outside"
 		if !q.To.IsExternal() {
@@ -86,6 +90,9 @@ func (p *printer) tellOutcome(out entity.Outcome) {
 }
 
 func (p *printer) tell(t *entity.Tell) {
+	if p.brief {
+		return
+	}
 	p.line("tell %s %s%s", p.ref(t.Call.To), t.Call.Method.Name, p.fields(t.Call.Req))
 }
 

@@ -48,7 +48,8 @@ import (
 // A call accepts these arguments:
 //
 //	req=ID         sets the request ID
-//	as=NAME        saves the reply's conversation_id, token, ref or pack_id as $NAME
+//	as=NAME        saves the reply's conversation_id, case_id, token, ref or pack_id as $NAME,
+//	               or the ID of the first of its cases or sanctions
 //	hold           delays this call's tells until the next call without hold
 //	unknown=FIELD  adds an unknown field to the message in FIELD
 //
@@ -61,6 +62,7 @@ import (
 //	policy baba max_invites=2  sets the tenant's profile and overrides keys
 //	assistants ask             defines "assistant~ask" until the next policy directive
 //	sweep ann                  sweeps a user, as a server does after a policy change
+//	brief                      omits asks and tells from all later output
 //	tenant 2                   sets the tenant for later calls
 //	replay bob $team after=3   prints the events that bob's device would recover
 //	inside ann bob             sets the occupants of every room
@@ -190,6 +192,8 @@ func (s *Server) WithView(who entity.Caller, look func(v *entity.View)) entity.O
 func (s *Server) do(d *datadriven.TestData) (answer string, err error) {
 	defer s.print.Reset()
 	switch {
+	case d.Cmd == "brief":
+		s.print.brief = true
 	case len(d.CmdArgs) == 0:
 		return "", fmt.Errorf("%s needs an argument", d.Cmd)
 	case d.Cmd == "advance":
@@ -477,30 +481,6 @@ func (s *Server) registerUser(user string) {
 	}
 	s.known[s.tenant] = append(s.known[s.tenant], user)
 	s.print.users[n] = user
-}
-
-// bindName saves the conversation ID, token or file ref in a reply under the name in the as argument.
-func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
-	name, ok := d.Arg("as")
-	if r, has := reply.(interface{ GetConversationId() uint64 }); ok && has {
-		s.names["$"+name.Vals[0]] = strconv.FormatUint(r.GetConversationId(), 10)
-		s.print.conversations[r.GetConversationId()] = "$" + name.Vals[0]
-	}
-	if made, is := reply.(*pb.CreateInviteLinkResponse); is {
-		reply = made.Link
-	}
-	if r, has := reply.(interface{ GetToken() string }); ok && has {
-		s.names["$"+name.Vals[0]] = r.GetToken()
-		s.print.tokens[r.GetToken()] = "$" + name.Vals[0]
-	}
-	if r, has := reply.(interface{ GetPackId() string }); ok && has {
-		s.names["$"+name.Vals[0]] = r.GetPackId()
-		s.print.tokens[r.GetPackId()] = "$" + name.Vals[0]
-	}
-	if r, has := reply.(interface{ GetRef() string }); ok && has {
-		s.names["$"+name.Vals[0]] = r.GetRef()
-		s.print.tokens[r.GetRef()] = "$" + name.Vals[0]
-	}
 }
 
 func (s *Server) env() entity.Env {

@@ -25,6 +25,9 @@ func AddDataLocation(tx *entity.Tx, to entity.Ref) {
 	}
 }
 
+// RemoveDataLocation records that the entity to no longer stores rows about this user.
+func RemoveDataLocation(tx *entity.Tx, to entity.Ref) { DataLocations.Delete(tx, dataLocationKey(to)) }
+
 func dataLocationKey(to entity.Ref) pb.DataLocationKey {
 	return pb.DataLocationKey{Entity: pb.Entity{Tenant: uint32(to.Tenant), Kind: to.Kind, Number: to.ID}}
 }
@@ -83,6 +86,8 @@ func PropagateErasure(tx *entity.Tx, by entity.Ref) {
 		tx.Tell(by, &pb.ForgetPersonRequest{User: me})
 	case pb.Kind_NAME:
 		tx.Tell(by, &pb.ForgetOwnerRequest{User: me})
+	case pb.Kind_CASE:
+		tx.Tell(by, &pb.ForgetCaseUserRequest{User: me})
 	case pb.Kind_USER:
 		tx.Tell(by, &pb.ForgetRelationRequest{User: me})
 	}

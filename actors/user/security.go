@@ -25,9 +25,9 @@ const day = 24 * time.Hour
 // while the clock was ahead.
 const MaxProbation = 7 * day
 
-// The SecurityLog table's retention option refers to this key by name. Rows are deleted up to 8 hours
-// after they expire.
-var _ = policy.NewDuration("security_log_ttl", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
+// SecurityLogTTL is the retention period of the security log and of closed cases. Log rows are deleted up to
+// 8 hours after they expire.
+var SecurityLogTTL = policy.NewDuration("security_log_ttl", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
 	Profiles: map[string]time.Duration{"baba": 89 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1094 * day}, "baba": {30 * day, 89 * day}, "chatters": {30 * day, 364 * day},

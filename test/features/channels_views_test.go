@@ -120,7 +120,7 @@ func TestChannels_CountsViewsInLongLog(t *testing.T) {
 
 const (
 	logTable    = 0x01
-	staffTable  = 0x1C
+	adminTable  = 0x1C
 	viewedTable = 0x88
 	viewTable   = 0x89
 )
@@ -184,10 +184,10 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 			put(rows, wideKey(ref, viewedTable, entity.Key{}.U32(2)), &pb.ViewPosition{Seq: last + 1})
 		}, fmt.Sprintf("member 2 has viewed up to %d, but the last event is %d", last+1, last)},
 		{"an admin who is none", func(rows *sim.Model, ref entity.Ref) {
-			put(rows, rowKey(ref, staffTable, entity.Key{}.U64(r.subscribers[0].Number)), &pb.Staff{})
+			put(rows, rowKey(ref, adminTable, entity.Key{}.U64(r.subscribers[0].Number)), &pb.Admin{})
 		}, "does not match the admin index"},
 		{"an admin who was never there", func(rows *sim.Model, ref entity.Ref) {
-			put(rows, rowKey(ref, staffTable, entity.Key{}.U64(7)), &pb.Staff{})
+			put(rows, rowKey(ref, adminTable, entity.Key{}.U64(7)), &pb.Admin{})
 		}, "user 7 is in the admin index, but has no member row"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

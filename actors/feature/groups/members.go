@@ -63,7 +63,7 @@ func listed(v *entity.View, me *pb.Member, admins bool, after uint64) iter.Seq[u
 	return func(yield func(uint64) bool) {
 		switch {
 		case admins || !conversation.SeesMembers(v, me):
-			for key := range conversation.Admins.ScanAfter(v, nil, pb.StaffKey{User: after}) {
+			for key := range conversation.Admins.ScanAfter(v, nil, pb.AdminKey{User: after}) {
 				if !yield(key.User) {
 					return
 				}

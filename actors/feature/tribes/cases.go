@@ -9,6 +9,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -266,7 +267,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 	}
 	c, ok := cases.Get(tx, pb.ReportCaseKey{Id: req.CaseId})
 	if !ok || !mayDecide(tx, c) {
-		return nil, errCaseNotFound
+		return nil, trust.ErrCaseNotFound
 	}
 	if req.Remove && !c.Removed {
 		if err := remove(tx, c, req.Reason); err != nil {

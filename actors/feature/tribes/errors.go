@@ -8,8 +8,6 @@ var (
 		"the server's administrators already have too many open reports about this; try again later")
 	errModerationQueueFull = entity.DefineError(entity.TooLarge, "moderation_queue_full",
 		"this tribe's moderators have too many open reports; try again later")
-	errCaseNotFound = entity.DefineError(entity.NotFound, "case_not_found",
-		"the report was not found; another moderator may have already resolved it")
 	errCaseAboutUser = entity.DefineError(entity.Invalid, "case_about_user",
 		"this report is about a user, so there is no content to remove; restrict or ban the user, then dismiss the report")
 	errCaseAboutTribeOrPage = entity.DefineError(entity.Invalid, "case_about_tribe_or_page",

@@ -303,6 +303,52 @@ export interface Methods {
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
   /** Delete removes one entry from the caller's history, or clears the history. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
+  /** Grant replaces a user's roles. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
+  /** Roles returns the roles that the caller can use. */
+  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
+  /**
+   * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
+   * another user, a legal case or an incident. To report abuse, use Reports.Send.
+   */
+  'Cases.Open': [OpenCaseRequest, OpenCaseResponse];
+  /** Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
+  'Cases.Reply': [ReplyToCaseRequest, ReplyToCaseResponse];
+  /**
+   * Get returns a case and the entries that the caller can read, oldest first. Staff and server keys must
+   * call Claim first (`case_claim_required`).
+   */
+  'Cases.Get': [GetCaseRequest, GetCaseResponse];
+  /** Mine lists the caller's reports, appeals and requests, most recently updated first. */
+  'Cases.Mine': [MyCasesRequest, MyCasesResponse];
+  /** MarkRead clears the `unread` flag of one of the caller's cases. */
+  'Cases.MarkRead': [MarkCaseReadRequest, MarkCaseReadResponse];
+  /**
+   * List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
+   * no personal data, and omits cases about the caller.
+   */
+  'Cases.List': [ListCasesRequest, ListCasesResponse];
+  /**
+   * Claim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless
+   * another reviewer has claimed the case, it also reserves the decision for that time. A tribe's moderators
+   * do not need to claim cases.
+   */
+  'Cases.Claim': [ClaimCaseRequest, ClaimCaseResponse];
+  /**
+   * Move transfers a case to another staff queue. A tribe's moderators use it to escalate a case to staff.
+   * A support request that moves to the privacy queue becomes a rights request.
+   */
+  'Cases.Move': [MoveCaseRequest, MoveCaseResponse];
+  /** Extend doubles the time allowed for a case. Staff can do this once. */
+  'Cases.Extend': [ExtendCaseRequest, ExtendCaseResponse];
+  /**
+   * Decide applies a decision and closes the case. It fails with `case_already_decided` if another decision
+   * came first. A decision that needs a second approver becomes the case's `proposal` instead. If a tribe's
+   * moderator decides a case that is also in a staff queue, it stays open for staff.
+   */
+  'Cases.Decide': [DecideCaseRequest, DecideCaseResponse];
+  /** Approve applies or rejects another reviewer's proposal. Its author can only reject it. */
+  'Cases.Approve': [ApproveCaseRequest, ApproveCaseResponse];
   /**
    * Missed returns the most important messages in a range of one conversation. The range defaults to the
    * caller's unread messages. The caller must be able to read the conversation.
@@ -1904,6 +1950,10 @@ export type Query =
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
+  | 'Staff.Roles'
+  | 'Cases.Get'
+  | 'Cases.Mine'
+  | 'Cases.List'
   | 'Catchup.Missed'
   | 'Catchup.Overview'
   | 'Channels.Views'
@@ -2045,6 +2095,9 @@ export interface Events {
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
   FavouritesChanged: FavouritesChanged;
+  CaseQueued: CaseQueued;
+  CaseDeadlineAlert: CaseDeadlineAlert;
+  CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
   AdminsChanged: AdminsChanged;
@@ -4060,6 +4113,454 @@ export interface BrowsingRecord {
   seq?: number;
   /** The time of the most recent view, in Unix milliseconds. */
   at?: number;
+}
+
+export interface GrantStaffRolesRequest {
+  request_id?: string;
+  user_id: string;
+  roles?: StaffMemberRole[];
+}
+
+export type GrantStaffRolesResponse = Record<string, never>;
+
+export type StaffRolesRequest = Record<string, never>;
+
+export interface StaffRolesResponse {
+  roles?: StaffMemberRole[];
+}
+
+export type StaffMemberRole =
+  | 'ROLE_UNSPECIFIED'
+  /** Answers support requests, without access to account data. */
+  | 'SUPPORT'
+  /** Decides reports and appeals. */
+  | 'MODERATOR'
+  /** Handles rights requests, legal orders and incidents. */
+  | 'PRIVACY'
+  /** Reads the audit log. */
+  | 'AUDITOR'
+  /** Grants roles. */
+  | 'ADMIN';
+
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** The user's tribe, channel, group or page is no longer public. */
+  | 'DELISTED';
+
+export type CaseKind =
+  | 'KIND_UNSPECIFIED'
+  | 'REPORT'
+  | 'APPEAL'
+  | 'SUPPORT'
+  /** A data subject request. */
+  | 'RIGHTS'
+  /** An order to preserve or disclose data. */
+  | 'LEGAL'
+  /** A security incident that users may have to be notified of. */
+  | 'INCIDENT';
+
+export type CaseState =
+  | 'STATE_UNSPECIFIED'
+  | 'OPEN'
+  /** For an approver if `proposal` is set, otherwise for the requester. */
+  | 'WAITING'
+  | 'CLOSED';
+
+/** Reason is the reason for a report. */
+export type CaseReason =
+  | 'REASON_UNSPECIFIED'
+  | 'SPAM'
+  | 'HARASSMENT'
+  | 'HATE'
+  | 'VIOLENCE'
+  | 'SEXUAL'
+  | 'CHILD_SAFETY'
+  | 'ILLEGAL'
+  | 'PRIVACY'
+  /** A violation of the tribe's rules. */
+  | 'RULES'
+  | 'OTHER'
+  /** The user is too young, or is an adult who claims to be a minor. */
+  | 'FALSE_AGE'
+  /** The user collects other users' data, for example by looking up many phone numbers. */
+  | 'SCRAPING';
+
+/** A Case is a report, appeal or request that a person must decide. All times are Unix milliseconds. */
+export interface Case {
+  id?: number;
+  kind?: CaseKind;
+  state?: CaseState;
+  /** The reason of the first report, or of the first severe one. */
+  reason?: CaseReason;
+  /** The reported item. */
+  subject?: CaseSubject;
+  /** The ID of the reported user, the requester, or the user that an order names. */
+  about?: string;
+  /** Whether that user's account has been erased. */
+  about_erased?: boolean;
+  /** The staff role that handles the case. Unspecified while only a tribe's moderators handle it. */
+  queue?: StaffMemberRole;
+  /** The tribe whose moderators handle the case, or 0. */
+  tribe_id?: number;
+  /** Whether a report has the reason CHILD_SAFETY or ILLEGAL. */
+  severe?: boolean;
+  /** Whether a detector reported the item. */
+  automated?: boolean;
+  reporters?: number;
+  opened_at?: number;
+  due_at?: number;
+  /** Whether the deadline has been extended. */
+  extended?: boolean;
+  alert?: CaseDeadlineAlertLevel;
+  /** The reviewer who claimed the case: a user ID, or "key NAME" for a server key. */
+  assignee?: string;
+  claimed_until?: number;
+  /** The seq of the last entry. */
+  last_seq?: number;
+  /** The seq of the last entry that records a decision, a proposal or its rejection. */
+  decision_seq?: number;
+  /** A decision that awaits a second approver. */
+  proposal?: CaseDecision;
+  /** The reviewer who made the proposal, or the appealed decision. Another reviewer must decide. */
+  first_reviewer?: string;
+  /** The outcome of the last decision. */
+  outcome?: CaseDecisionOutcome;
+  closed_at?: number;
+  /** For an appeal, the case of the appealed decision. */
+  parent_id?: number;
+}
+
+export type CaseSubjectType =
+  | 'TYPE_UNSPECIFIED'
+  | 'USER'
+  | 'MESSAGE'
+  | 'POST'
+  | 'COMMENT'
+  | 'ALBUM_ITEM'
+  | 'GROUP'
+  | 'CHANNEL'
+  | 'TRIBE'
+  | 'PAGE'
+  | 'ROOM';
+
+/** CaseSubject identifies a reported item. */
+export interface CaseSubject {
+  type?: CaseSubjectType;
+  /** The reported conversation, or the one that contains the item. */
+  conversation_id?: number;
+  seq?: number;
+  /** For an album item, its ID. */
+  item_id?: number;
+  /** When the item was last edited, in Unix milliseconds. Each version has its own case. */
+  edited_at?: number;
+}
+
+export type CaseEntryType =
+  | 'TYPE_UNSPECIFIED'
+  /** From the requester. */
+  | 'MESSAGE'
+  /** From a reviewer to the requester. */
+  | 'REPLY'
+  /** From a reviewer or a detector, for reviewers only. */
+  | 'NOTE'
+  | 'REPORT'
+  | 'EVIDENCE'
+  | 'DECISION'
+  | 'PROPOSAL'
+  /** An approver rejected the proposal. */
+  | 'REJECTION'
+  | 'MOVE'
+  | 'EXTENSION';
+
+/** A CaseEntry is one item in the history of a case. */
+export interface CaseEntry {
+  seq?: number;
+  type?: CaseEntryType;
+  /** Unix milliseconds. */
+  at?: number;
+  /** The user ID of the author, or "key NAME" for a server key. Reporters and requesters do not receive it. */
+  author?: string;
+  /** The reporter or requester who can read the entry, if any. */
+  party?: string;
+  /** Whether the entry's text is hidden from a tribe's moderators. */
+  staff_only?: boolean;
+  text?: string;
+  reason?: CaseReason;
+  evidence?: Evidence;
+  decision?: CaseDecision;
+}
+
+/** Evidence is a copy of reported content. It remains when the original is edited or deleted. */
+export interface Evidence {
+  /** A profile or a conversation's description is represented as a post. */
+  content?: Content;
+  /** Unix milliseconds. */
+  sent_at?: number;
+  /** Whether it is an earlier message, not the reported one. */
+  context?: boolean;
+  /** Whether the reporter supplied the content, and the server could not verify it. */
+  unverified?: boolean;
+}
+
+export type CaseDecisionOutcome =
+  | 'OUTCOME_UNSPECIFIED'
+  /** Report: take no action. */
+  | 'DISMISS'
+  /** Report: delete the content for everyone. */
+  | 'REMOVE'
+  /** Report: limit or suspend the user, or delist the conversation. */
+  | 'SANCTION'
+  /** Report or support: set the user's date of birth. */
+  | 'CORRECT_AGE'
+  /** Appeal: keep the sanction. */
+  | 'UPHOLD'
+  /** Appeal: lift the sanction. */
+  | 'LIFT'
+  /** Close the case with an answer. */
+  | 'ANSWER'
+  /** Rights or legal: refuse the request. */
+  | 'REFUSE'
+  /** Rights: provide a copy of the user's data. */
+  | 'EXPORT'
+  /** Rights: correct the user's data. */
+  | 'CORRECT'
+  /** Rights: erase the account. */
+  | 'ERASE'
+  /** Rights: restrict processing, or accept an objection. */
+  | 'RESTRICT'
+  /** Legal: preserve a copy of the user's data. */
+  | 'HOLD'
+  /** Legal: allow the download of that copy. */
+  | 'DISCLOSE'
+  /** Incident: notify users. */
+  | 'NOTIFY';
+
+/** A CaseDecision resolves a case. The fields after `statement` apply only to some outcomes. */
+export interface CaseDecision {
+  outcome?: CaseDecisionOutcome;
+  /**
+   * The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
+   * receive it. Required except with DISMISS.
+   */
+  statement?: string;
+  /** With SANCTION. */
+  sanction?: SanctionKind;
+  /** With SANCTION. Zero means until it is lifted. */
+  duration_hours?: number;
+  /** With SANCTION: also deletes the reported content. */
+  remove_content?: boolean;
+}
+
+/** CaseQueued is sent when a case enters a staff queue or becomes severe. Only webhooks receive it. */
+export interface CaseQueued {
+  case_id?: number;
+  kind?: CaseKind;
+  queue?: StaffMemberRole;
+  severe?: boolean;
+  /** Unix milliseconds. */
+  due_at?: number;
+}
+
+export type CaseDeadlineAlertLevel =
+  | 'LEVEL_UNSPECIFIED'
+  /** 80% of the time has passed. */
+  | 'DUE_SOON'
+  | 'OVERDUE';
+
+/**
+ * CaseDeadlineAlert is sent when a case in a staff queue is almost due, and again when it is overdue. Only
+ * webhooks receive it.
+ */
+export interface CaseDeadlineAlert {
+  case_id?: number;
+  queue?: StaffMemberRole;
+  level?: CaseDeadlineAlertLevel;
+  /** Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface OpenCaseRequest {
+  request_id: string;
+  /** SUPPORT, RIGHTS, LEGAL or INCIDENT. */
+  kind?: CaseKind;
+  /** Up to 4,096 characters. */
+  text?: string;
+  /** For privacy staff: the user that a letter or an order concerns. */
+  user_id?: string;
+  /** For LEGAL: the order's deadline, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface OpenCaseResponse {
+  case_id?: number;
+  /** Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface ReplyToCaseRequest {
+  case_id: number;
+  request_id?: string;
+  /** Up to 4,096 characters. */
+  text?: string;
+  /** For reviewers: hides the text from the requester. Implied in a case without a requester. */
+  note?: boolean;
+}
+
+export type ReplyToCaseResponse = Record<string, never>;
+
+export interface GetCaseRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** Reads the case as a reviewer even if the caller is one of its reporters. */
+  review?: boolean;
+}
+
+export interface GetCaseResponse {
+  /** Reporters and requesters receive only its kind, state and outcome; requesters also its times. */
+  case?: Case;
+  entries?: CaseEntry[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+  /** The outcomes that the caller can choose. */
+  outcomes?: CaseDecisionOutcome[];
+}
+
+export type MyCasesRequest = Record<string, never>;
+
+export interface MyCasesResponse {
+  /** Up to 200 cases. */
+  cases?: OwnCase[];
+}
+
+export interface MarkCaseReadRequest {
+  request_id?: string;
+  case_id?: number;
+}
+
+export type MarkCaseReadResponse = Record<string, never>;
+
+export interface ListCasesRequest {
+  /** MODERATOR, SUPPORT or PRIVACY. */
+  queue?: StaffMemberRole;
+  /** Lists a tribe's queue instead. Requires the DELETE_MESSAGES right. */
+  tribe_id?: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+  /** The page size. The tenant's policy sets the default and maximum. */
+  limit?: number;
+}
+
+export interface ListCasesResponse {
+  cases?: QueuedCase[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface ClaimCaseRequest {
+  case_id: number;
+  request_id?: string;
+  /** Gives up the caller's claim, so that another reviewer can decide. */
+  release?: boolean;
+}
+
+export interface ClaimCaseResponse {
+  /** False if the caller can only read the case. */
+  claimed?: boolean;
+}
+
+export interface MoveCaseRequest {
+  case_id: number;
+  request_id?: string;
+  queue?: StaffMemberRole;
+  /** An optional note for the next reviewer. */
+  text?: string;
+}
+
+export type MoveCaseResponse = Record<string, never>;
+
+export interface ExtendCaseRequest {
+  case_id: number;
+  request_id?: string;
+  /** The reason, which the requester sees. */
+  text?: string;
+}
+
+export interface ExtendCaseResponse {
+  /** Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface DecideCaseRequest {
+  case_id: number;
+  request_id?: string;
+  /** The case's `last_seq` when the caller read it. */
+  seen_seq?: number;
+  decision?: CaseDecision;
+}
+
+export interface DecideCaseResponse {
+  /** WAITING if the decision needs a second approver. */
+  state?: CaseState;
+}
+
+export interface ApproveCaseRequest {
+  case_id: number;
+  request_id?: string;
+  /** The case's `last_seq` when the caller read it. */
+  seen_seq?: number;
+  reject?: boolean;
+  /** With `reject`, an optional reason. */
+  text?: string;
+}
+
+export interface ApproveCaseResponse {
+  state?: CaseState;
+}
+
+/** CaseUpdated is sent to a user when one of their cases is opened, answered, decided or marked as read. */
+export interface CaseUpdated {
+  case?: OwnCase;
+}
+
+/** An OwnCase is a case in which the user is a reporter or the requester. */
+export interface OwnCase {
+  id?: number;
+  kind?: CaseKind;
+  state?: CaseState;
+  /** For a report: DISMISS, REMOVE, or SANCTION for any other action. */
+  outcome?: CaseDecisionOutcome;
+  /** For a report, the type of the item. */
+  subject?: CaseSubjectType;
+  /** The time of the last update, in Unix milliseconds. */
+  at?: number;
+  unread?: boolean;
+}
+
+/** A QueuedCase is an open case in a queue. See Case for its fields. */
+export interface QueuedCase {
+  id?: number;
+  kind?: CaseKind;
+  state?: CaseState;
+  reason?: CaseReason;
+  subject?: CaseSubjectType;
+  queue?: StaffMemberRole;
+  severe?: boolean;
+  automated?: boolean;
+  reporters?: number;
+  opened_at?: number;
+  due_at?: number;
+  alert?: CaseDeadlineAlertLevel;
+  claimed_until?: number;
+  needs_approval?: boolean;
+  /** A keyed hash of Case.about. Clients do not receive it. */
+  about?: number;
 }
 
 export interface MissedRequest {

@@ -1,0 +1,76 @@
+package cases
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/trust"
+)
+
+// maxReportEntries is the number of entries after which further reports are only counted, except for the
+// first severe one.
+const maxReportEntries = 30
+
+func fileReport(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
+	c, reporter := trust.Cases.Edit(tx), req.Report.Author
+	escalates := trust.IsSevere(req.Report.Reason) && !c.Severe
+	switch {
+	case c.Id == 0:
+		c = &pb.Case{Kind: pb.Case_REPORT, Reason: req.Report.Reason, Subject: req.Subject, About: req.About, TribeId: req.TribeId}
+		trust.Open(tx, c)
+	case c.AboutErased && req.Subject.Seq == 0, c.State == pb.Case_CLOSED && (escalates || req.Subject.Seq == 0):
+		// Unlike a message, a user or a group can have changed. A case is never reopened, so that it has one
+		// decision and one retention period.
+		tx.Tell(trust.DeriveCase(tx, fmt.Sprint("after ", c.Id)), req)
+		return &pb.FileReportResponse{}, nil
+	}
+	first := reporter != "" && !trust.IsParty(tx, reporter)
+	if first {
+		c.Reporters++
+		trust.AddParty(tx, c, reporter)
+	}
+	if c.State == pb.Case_CLOSED { // The reporter has just been sent the outcome.
+		return &pb.FileReportResponse{}, nil
+	}
+	if escalates {
+		c.Severe, c.Reason = true, req.Report.Reason
+		c.DueAt = min(c.DueAt, trust.Deadline(tx, c, tx.Now()))
+	}
+	if c.Queue == 0 && (req.ForStaff || req.TribeId == 0 || c.Severe) {
+		c.Queue = pb.StaffMember_MODERATOR
+	}
+	if escalates || c.LastSeq < maxReportEntries {
+		if added := addEvidence(tx, c, req.Evidence); added || first || escalates || reporter == "" && !c.Automated {
+			entry := req.Report.CloneVT()
+			entry.Type, entry.Party = pb.CaseEntry_REPORT, reporter
+			trust.AddEntry(tx, c, entry)
+		}
+	}
+	c.Automated = c.Automated || reporter == ""
+	trust.Save(tx, c)
+	return &pb.FileReportResponse{}, nil
+}
+
+// addEvidence adds the evidence that the case does not have yet, and reports whether there was any.
+func addEvidence(tx *entity.Tx, c *pb.Case, evidence []*pb.CaseEntry) (added bool) {
+	for _, entry := range evidence {
+		if !hasEvidence(tx, entry) {
+			entry = entry.CloneVT()
+			entry.Type, added = pb.CaseEntry_EVIDENCE, true
+			trust.AddEntry(tx, c, entry)
+		}
+	}
+	return added
+}
+
+func hasEvidence(v entity.Viewer, entry *pb.CaseEntry) bool {
+	for _, stored := range trust.Entries.Scan(v, nil) {
+		if stored.Author == entry.Author && proto.Equal(stored.Evidence, entry.Evidence) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,39 @@
+package sim
+
+import (
+	"strconv"
+
+	"github.com/cockroachdb/datadriven"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/pb"
+)
+
+// bindName saves the ID, token or file ref in a reply under the name in the as argument.
+func (s *Server) bindName(d *datadriven.TestData, reply proto.Message) {
+	arg, ok := d.Arg("as")
+	if !ok || reply == nil {
+		return
+	}
+	if made, is := reply.(*pb.CreateInviteLinkResponse); is {
+		reply = made.Link
+	}
+	name, m := "$"+arg.Vals[0], reply.ProtoReflect()
+	for _, field := range []protoreflect.Name{"conversation_id", "case_id", "cases", "sanctions", "token", "pack_id", "ref"} {
+		switch fd := m.Descriptor().Fields().ByName(field); {
+		case fd == nil || !m.Has(fd):
+		case fd.IsList():
+			first := m.Get(fd).List().Get(0).Message()
+			s.bindNumber(name, first.Get(first.Descriptor().Fields().ByName("id")).Uint())
+		case fd.Kind() == protoreflect.StringKind:
+			s.names[name], s.print.tokens[m.Get(fd).String()] = m.Get(fd).String(), name
+		default:
+			s.bindNumber(name, m.Get(fd).Uint())
+		}
+	}
+}
+
+func (s *Server) bindNumber(name string, n uint64) {
+	s.names[name], s.print.conversations[n] = strconv.FormatUint(n, 10), name
+}

@@ -1,0 +1,39 @@
+package trust
+
+import (
+	"slices"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/policy"
+)
+
+// SingleStaff waives the rules that require a second member of staff.
+var SingleStaff = policy.NewBool("single_staff", false, policy.Setting[bool]{
+	About: "lets one member of staff approve their own decisions, review appeals against them, and decide their own reports. Set it " +
+		"only if you have no second person. The audit log and the privacy text disclose it."})
+
+// HasRole reports whether the caller can use a staff role. A server key that acts as the tenant has the
+// moderator and support roles. HasRole asks the caller's entity, so a command on that entity cannot use it.
+func HasRole(v entity.Viewer, role pb.StaffMember_Role) bool {
+	if v.Caller().IsTenant() {
+		return role == pb.StaffMember_MODERATOR || role == pb.StaffMember_SUPPORT
+	}
+	return slices.Contains(entity.AskOptional[*pb.StaffRolesResponse](v, &pb.StaffRolesRequest{}).GetRoles(), role)
+}
+
+// RequireRole returns an error unless HasRole is true.
+func RequireRole(v entity.Viewer, role pb.StaffMember_Role) error {
+	if !HasRole(v, role) {
+		return errStaffRoleRequired
+	}
+	return nil
+}
+
+// Actor returns the caller's user ID, or "key NAME" for a server key that acts as the tenant.
+func Actor(v entity.Viewer) string {
+	if v.Caller().IsTenant() {
+		return v.Caller().Device
+	}
+	return v.Caller().User
+}
