@@ -102,6 +102,7 @@ var imports = map[string]string{
 	"internal/service/console":     "actors/entity actors/tenancy actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/backup internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
 	"internal/service/exports":     "actors/entity gateway/httpapi gateway/ratelimit gateway/wire",
 	"internal/service/files":       "actors/entity actors/tenancy actors/pb actors/policy gateway/httpapi storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
+	"internal/service/holds":       "actors/entity actors/pb actors/invoke gateway/httpapi internal/service/files internal/workgroup",
 	"internal/service/mailbox":     "actors/entity actors/pb actors/invoke gateway/httpapi gateway/ratelimit",
 	"internal/service/previews":    "actors/entity actors/pb actors/conversation actors/invoke gateway/httpapi gateway/ratelimit internal/outbound internal/service/files",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo gateway/httpapi gateway/ratelimit internal/legal internal/legal/processors internal/service/files",

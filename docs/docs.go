@@ -90,6 +90,7 @@ func (s *site) chapters() []chapter {
 			guide("webhooks", "Receive events on your backend, and check messages before they are sent."),
 			guide("accounts", "Sign users up and in, and recover stolen accounts."),
 			guide("people", "Manage devices, ages, consents and contacts, and export or delete user data."),
+			guide("rights", "Answer privacy requests, and preserve or disclose data under a legal order."),
 			guide("encryption", "Use secret chats and end-to-end encrypted groups, and understand what they protect."),
 			guide("encryption-protocol", "Implement end-to-end encryption in your own client."),
 			guide("previews", "Send link previews and contact cards."),

@@ -49,6 +49,7 @@ import (
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
+	"kith/actors/feature/rights"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -125,6 +126,7 @@ var All = []entity.Feature{
 	cases.Feature,
 	sanctions.Feature,
 	accounts.Feature,
+	rights.Feature,
 	accessories.Feature,
 	encounters.Feature,
 	places.Feature,

@@ -22,12 +22,15 @@ const (
 )
 
 type OpenCaseRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Kind          Case_Kind              `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Case_Kind" json:"kind,omitempty"` // SUPPORT, RIGHTS, LEGAL or INCIDENT.
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`                         // Up to 4,096 characters.
-	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`       // For privacy staff: the user that a letter or an order concerns.
-	DueAt         int64                  `protobuf:"varint,5,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`         // For LEGAL: the order's deadline, in Unix milliseconds.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Kind      Case_Kind              `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Case_Kind" json:"kind,omitempty"`               // SUPPORT, RIGHTS, LEGAL or INCIDENT.
+	Text      string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`                                       // Up to 4,096 characters.
+	Right     PrivacyRequest_Right   `protobuf:"varint,45,opt,name=right,proto3,enum=kith.v1.PrivacyRequest_Right" json:"right,omitempty"` // For RIGHTS. The default is OTHER.
+	// Required for RIGHTS with `user_id`: how staff verified that the letter came from that user.
+	IdentityCheck string `protobuf:"bytes,46,opt,name=identity_check,json=identityCheck,proto3" json:"identity_check,omitempty"`
+	UserId        string `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // For privacy staff: the user that a letter or an order concerns.
+	DueAt         int64  `protobuf:"varint,5,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`   // For LEGAL: the order's deadline, in Unix milliseconds.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -79,6 +82,20 @@ func (x *OpenCaseRequest) GetKind() Case_Kind {
 func (x *OpenCaseRequest) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *OpenCaseRequest) GetRight() PrivacyRequest_Right {
+	if x != nil {
+		return x.Right
+	}
+	return PrivacyRequest_RIGHT_UNSPECIFIED
+}
+
+func (x *OpenCaseRequest) GetIdentityCheck() string {
+	if x != nil {
+		return x.IdentityCheck
 	}
 	return ""
 }
@@ -2265,12 +2282,14 @@ var File_actors_feature_cases_cases_proto protoreflect.FileDescriptor
 
 const file_actors_feature_cases_cases_proto_rawDesc = "" +
 	"\n" +
-	" actors/feature/cases/cases.proto\x12\akith.v1\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\xa2\x01\n" +
+	" actors/feature/cases/cases.proto\x12\akith.v1\x1a\"actors/feature/rights/rights.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\"\x84\x02\n" +
 	"\x0fOpenCaseRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12\x18\n" +
-	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x12\x17\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\x123\n" +
+	"\x05right\x18- \x01(\x0e2\x1d.kith.v1.PrivacyRequest.RightR\x05right\x12+\n" +
+	"\x0eidentity_check\x18. \x01(\tB\x04\xb8\xb5\x18\x05R\ridentityCheck\x12\x17\n" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x15\n" +
 	"\x06due_at\x18\x05 \x01(\x03R\x05dueAt\"B\n" +
 	"\x10OpenCaseResponse\x12\x17\n" +
@@ -2496,95 +2515,97 @@ var file_actors_feature_cases_cases_proto_goTypes = []any{
 	(*QueuedCase)(nil),              // 39: kith.v1.QueuedCase
 	(*CaseCounts)(nil),              // 40: kith.v1.CaseCounts
 	(Case_Kind)(0),                  // 41: kith.v1.Case.Kind
-	(*Case)(nil),                    // 42: kith.v1.Case
-	(*CaseEntry)(nil),               // 43: kith.v1.CaseEntry
-	(CaseDecision_Outcome)(0),       // 44: kith.v1.CaseDecision.Outcome
-	(StaffMember_Role)(0),           // 45: kith.v1.StaffMember.Role
-	(*CaseDecision)(nil),            // 46: kith.v1.CaseDecision
-	(Case_State)(0),                 // 47: kith.v1.Case.State
-	(*CaseSubject)(nil),             // 48: kith.v1.CaseSubject
-	(CaseSubject_Type)(0),           // 49: kith.v1.CaseSubject.Type
-	(Case_Reason)(0),                // 50: kith.v1.Case.Reason
-	(CaseDeadlineAlert_Level)(0),    // 51: kith.v1.CaseDeadlineAlert.Level
+	(PrivacyRequest_Right)(0),       // 42: kith.v1.PrivacyRequest.Right
+	(*Case)(nil),                    // 43: kith.v1.Case
+	(*CaseEntry)(nil),               // 44: kith.v1.CaseEntry
+	(CaseDecision_Outcome)(0),       // 45: kith.v1.CaseDecision.Outcome
+	(StaffMember_Role)(0),           // 46: kith.v1.StaffMember.Role
+	(*CaseDecision)(nil),            // 47: kith.v1.CaseDecision
+	(Case_State)(0),                 // 48: kith.v1.Case.State
+	(*CaseSubject)(nil),             // 49: kith.v1.CaseSubject
+	(CaseSubject_Type)(0),           // 50: kith.v1.CaseSubject.Type
+	(Case_Reason)(0),                // 51: kith.v1.Case.Reason
+	(CaseDeadlineAlert_Level)(0),    // 52: kith.v1.CaseDeadlineAlert.Level
 }
 var file_actors_feature_cases_cases_proto_depIdxs = []int32{
 	41, // 0: kith.v1.OpenCaseRequest.kind:type_name -> kith.v1.Case.Kind
-	42, // 1: kith.v1.GetCaseResponse.case:type_name -> kith.v1.Case
-	43, // 2: kith.v1.GetCaseResponse.entries:type_name -> kith.v1.CaseEntry
-	44, // 3: kith.v1.GetCaseResponse.outcomes:type_name -> kith.v1.CaseDecision.Outcome
-	38, // 4: kith.v1.MyCasesResponse.cases:type_name -> kith.v1.OwnCase
-	45, // 5: kith.v1.ListCasesRequest.queue:type_name -> kith.v1.StaffMember.Role
-	39, // 6: kith.v1.ListCasesResponse.cases:type_name -> kith.v1.QueuedCase
-	45, // 7: kith.v1.MoveCaseRequest.queue:type_name -> kith.v1.StaffMember.Role
-	46, // 8: kith.v1.DecideCaseRequest.decision:type_name -> kith.v1.CaseDecision
-	47, // 9: kith.v1.DecideCaseResponse.state:type_name -> kith.v1.Case.State
-	47, // 10: kith.v1.ApproveCaseResponse.state:type_name -> kith.v1.Case.State
-	48, // 11: kith.v1.FileReportRequest.subject:type_name -> kith.v1.CaseSubject
-	43, // 12: kith.v1.FileReportRequest.report:type_name -> kith.v1.CaseEntry
-	43, // 13: kith.v1.FileReportRequest.evidence:type_name -> kith.v1.CaseEntry
-	38, // 14: kith.v1.LinkCaseRequest.own:type_name -> kith.v1.OwnCase
-	39, // 15: kith.v1.UpdateStaffQueueRequest.old:type_name -> kith.v1.QueuedCase
-	39, // 16: kith.v1.UpdateStaffQueueRequest.new:type_name -> kith.v1.QueuedCase
-	39, // 17: kith.v1.UpdateTribeQueueRequest.old:type_name -> kith.v1.QueuedCase
-	39, // 18: kith.v1.UpdateTribeQueueRequest.new:type_name -> kith.v1.QueuedCase
-	10, // 19: kith.v1.StaffQueueRequest.page:type_name -> kith.v1.ListCasesRequest
-	10, // 20: kith.v1.TribeQueueRequest.page:type_name -> kith.v1.ListCasesRequest
-	38, // 21: kith.v1.CaseUpdated.case:type_name -> kith.v1.OwnCase
-	41, // 22: kith.v1.OwnCase.kind:type_name -> kith.v1.Case.Kind
-	47, // 23: kith.v1.OwnCase.state:type_name -> kith.v1.Case.State
-	44, // 24: kith.v1.OwnCase.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	49, // 25: kith.v1.OwnCase.subject:type_name -> kith.v1.CaseSubject.Type
-	41, // 26: kith.v1.QueuedCase.kind:type_name -> kith.v1.Case.Kind
-	47, // 27: kith.v1.QueuedCase.state:type_name -> kith.v1.Case.State
-	50, // 28: kith.v1.QueuedCase.reason:type_name -> kith.v1.Case.Reason
-	49, // 29: kith.v1.QueuedCase.subject:type_name -> kith.v1.CaseSubject.Type
-	45, // 30: kith.v1.QueuedCase.queue:type_name -> kith.v1.StaffMember.Role
-	51, // 31: kith.v1.QueuedCase.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
-	0,  // 32: kith.v1.Cases.Open:input_type -> kith.v1.OpenCaseRequest
-	2,  // 33: kith.v1.Cases.Reply:input_type -> kith.v1.ReplyToCaseRequest
-	4,  // 34: kith.v1.Cases.Get:input_type -> kith.v1.GetCaseRequest
-	6,  // 35: kith.v1.Cases.Mine:input_type -> kith.v1.MyCasesRequest
-	8,  // 36: kith.v1.Cases.MarkRead:input_type -> kith.v1.MarkCaseReadRequest
-	10, // 37: kith.v1.Cases.List:input_type -> kith.v1.ListCasesRequest
-	12, // 38: kith.v1.Cases.Claim:input_type -> kith.v1.ClaimCaseRequest
-	14, // 39: kith.v1.Cases.Move:input_type -> kith.v1.MoveCaseRequest
-	16, // 40: kith.v1.Cases.Extend:input_type -> kith.v1.ExtendCaseRequest
-	18, // 41: kith.v1.Cases.Decide:input_type -> kith.v1.DecideCaseRequest
-	20, // 42: kith.v1.Cases.Approve:input_type -> kith.v1.ApproveCaseRequest
-	22, // 43: kith.v1.Cases.File:input_type -> kith.v1.FileReportRequest
-	24, // 44: kith.v1.Cases.Tick:input_type -> kith.v1.TickCaseRequest
-	26, // 45: kith.v1.Cases.Finish:input_type -> kith.v1.FinishCaseRequest
-	28, // 46: kith.v1.Cases.Forget:input_type -> kith.v1.ForgetCaseUserRequest
-	30, // 47: kith.v1.Cases.Link:input_type -> kith.v1.LinkCaseRequest
-	32, // 48: kith.v1.Cases.UpdateStaffQueue:input_type -> kith.v1.UpdateStaffQueueRequest
-	33, // 49: kith.v1.Cases.UpdateTribeQueue:input_type -> kith.v1.UpdateTribeQueueRequest
-	35, // 50: kith.v1.Cases.StaffQueue:input_type -> kith.v1.StaffQueueRequest
-	36, // 51: kith.v1.Cases.TribeQueue:input_type -> kith.v1.TribeQueueRequest
-	1,  // 52: kith.v1.Cases.Open:output_type -> kith.v1.OpenCaseResponse
-	3,  // 53: kith.v1.Cases.Reply:output_type -> kith.v1.ReplyToCaseResponse
-	5,  // 54: kith.v1.Cases.Get:output_type -> kith.v1.GetCaseResponse
-	7,  // 55: kith.v1.Cases.Mine:output_type -> kith.v1.MyCasesResponse
-	9,  // 56: kith.v1.Cases.MarkRead:output_type -> kith.v1.MarkCaseReadResponse
-	11, // 57: kith.v1.Cases.List:output_type -> kith.v1.ListCasesResponse
-	13, // 58: kith.v1.Cases.Claim:output_type -> kith.v1.ClaimCaseResponse
-	15, // 59: kith.v1.Cases.Move:output_type -> kith.v1.MoveCaseResponse
-	17, // 60: kith.v1.Cases.Extend:output_type -> kith.v1.ExtendCaseResponse
-	19, // 61: kith.v1.Cases.Decide:output_type -> kith.v1.DecideCaseResponse
-	21, // 62: kith.v1.Cases.Approve:output_type -> kith.v1.ApproveCaseResponse
-	23, // 63: kith.v1.Cases.File:output_type -> kith.v1.FileReportResponse
-	25, // 64: kith.v1.Cases.Tick:output_type -> kith.v1.TickCaseResponse
-	27, // 65: kith.v1.Cases.Finish:output_type -> kith.v1.FinishCaseResponse
-	29, // 66: kith.v1.Cases.Forget:output_type -> kith.v1.ForgetCaseUserResponse
-	31, // 67: kith.v1.Cases.Link:output_type -> kith.v1.LinkCaseResponse
-	34, // 68: kith.v1.Cases.UpdateStaffQueue:output_type -> kith.v1.UpdateQueueResponse
-	34, // 69: kith.v1.Cases.UpdateTribeQueue:output_type -> kith.v1.UpdateQueueResponse
-	11, // 70: kith.v1.Cases.StaffQueue:output_type -> kith.v1.ListCasesResponse
-	11, // 71: kith.v1.Cases.TribeQueue:output_type -> kith.v1.ListCasesResponse
-	52, // [52:72] is the sub-list for method output_type
-	32, // [32:52] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	42, // 1: kith.v1.OpenCaseRequest.right:type_name -> kith.v1.PrivacyRequest.Right
+	43, // 2: kith.v1.GetCaseResponse.case:type_name -> kith.v1.Case
+	44, // 3: kith.v1.GetCaseResponse.entries:type_name -> kith.v1.CaseEntry
+	45, // 4: kith.v1.GetCaseResponse.outcomes:type_name -> kith.v1.CaseDecision.Outcome
+	38, // 5: kith.v1.MyCasesResponse.cases:type_name -> kith.v1.OwnCase
+	46, // 6: kith.v1.ListCasesRequest.queue:type_name -> kith.v1.StaffMember.Role
+	39, // 7: kith.v1.ListCasesResponse.cases:type_name -> kith.v1.QueuedCase
+	46, // 8: kith.v1.MoveCaseRequest.queue:type_name -> kith.v1.StaffMember.Role
+	47, // 9: kith.v1.DecideCaseRequest.decision:type_name -> kith.v1.CaseDecision
+	48, // 10: kith.v1.DecideCaseResponse.state:type_name -> kith.v1.Case.State
+	48, // 11: kith.v1.ApproveCaseResponse.state:type_name -> kith.v1.Case.State
+	49, // 12: kith.v1.FileReportRequest.subject:type_name -> kith.v1.CaseSubject
+	44, // 13: kith.v1.FileReportRequest.report:type_name -> kith.v1.CaseEntry
+	44, // 14: kith.v1.FileReportRequest.evidence:type_name -> kith.v1.CaseEntry
+	38, // 15: kith.v1.LinkCaseRequest.own:type_name -> kith.v1.OwnCase
+	39, // 16: kith.v1.UpdateStaffQueueRequest.old:type_name -> kith.v1.QueuedCase
+	39, // 17: kith.v1.UpdateStaffQueueRequest.new:type_name -> kith.v1.QueuedCase
+	39, // 18: kith.v1.UpdateTribeQueueRequest.old:type_name -> kith.v1.QueuedCase
+	39, // 19: kith.v1.UpdateTribeQueueRequest.new:type_name -> kith.v1.QueuedCase
+	10, // 20: kith.v1.StaffQueueRequest.page:type_name -> kith.v1.ListCasesRequest
+	10, // 21: kith.v1.TribeQueueRequest.page:type_name -> kith.v1.ListCasesRequest
+	38, // 22: kith.v1.CaseUpdated.case:type_name -> kith.v1.OwnCase
+	41, // 23: kith.v1.OwnCase.kind:type_name -> kith.v1.Case.Kind
+	48, // 24: kith.v1.OwnCase.state:type_name -> kith.v1.Case.State
+	45, // 25: kith.v1.OwnCase.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	50, // 26: kith.v1.OwnCase.subject:type_name -> kith.v1.CaseSubject.Type
+	41, // 27: kith.v1.QueuedCase.kind:type_name -> kith.v1.Case.Kind
+	48, // 28: kith.v1.QueuedCase.state:type_name -> kith.v1.Case.State
+	51, // 29: kith.v1.QueuedCase.reason:type_name -> kith.v1.Case.Reason
+	50, // 30: kith.v1.QueuedCase.subject:type_name -> kith.v1.CaseSubject.Type
+	46, // 31: kith.v1.QueuedCase.queue:type_name -> kith.v1.StaffMember.Role
+	52, // 32: kith.v1.QueuedCase.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
+	0,  // 33: kith.v1.Cases.Open:input_type -> kith.v1.OpenCaseRequest
+	2,  // 34: kith.v1.Cases.Reply:input_type -> kith.v1.ReplyToCaseRequest
+	4,  // 35: kith.v1.Cases.Get:input_type -> kith.v1.GetCaseRequest
+	6,  // 36: kith.v1.Cases.Mine:input_type -> kith.v1.MyCasesRequest
+	8,  // 37: kith.v1.Cases.MarkRead:input_type -> kith.v1.MarkCaseReadRequest
+	10, // 38: kith.v1.Cases.List:input_type -> kith.v1.ListCasesRequest
+	12, // 39: kith.v1.Cases.Claim:input_type -> kith.v1.ClaimCaseRequest
+	14, // 40: kith.v1.Cases.Move:input_type -> kith.v1.MoveCaseRequest
+	16, // 41: kith.v1.Cases.Extend:input_type -> kith.v1.ExtendCaseRequest
+	18, // 42: kith.v1.Cases.Decide:input_type -> kith.v1.DecideCaseRequest
+	20, // 43: kith.v1.Cases.Approve:input_type -> kith.v1.ApproveCaseRequest
+	22, // 44: kith.v1.Cases.File:input_type -> kith.v1.FileReportRequest
+	24, // 45: kith.v1.Cases.Tick:input_type -> kith.v1.TickCaseRequest
+	26, // 46: kith.v1.Cases.Finish:input_type -> kith.v1.FinishCaseRequest
+	28, // 47: kith.v1.Cases.Forget:input_type -> kith.v1.ForgetCaseUserRequest
+	30, // 48: kith.v1.Cases.Link:input_type -> kith.v1.LinkCaseRequest
+	32, // 49: kith.v1.Cases.UpdateStaffQueue:input_type -> kith.v1.UpdateStaffQueueRequest
+	33, // 50: kith.v1.Cases.UpdateTribeQueue:input_type -> kith.v1.UpdateTribeQueueRequest
+	35, // 51: kith.v1.Cases.StaffQueue:input_type -> kith.v1.StaffQueueRequest
+	36, // 52: kith.v1.Cases.TribeQueue:input_type -> kith.v1.TribeQueueRequest
+	1,  // 53: kith.v1.Cases.Open:output_type -> kith.v1.OpenCaseResponse
+	3,  // 54: kith.v1.Cases.Reply:output_type -> kith.v1.ReplyToCaseResponse
+	5,  // 55: kith.v1.Cases.Get:output_type -> kith.v1.GetCaseResponse
+	7,  // 56: kith.v1.Cases.Mine:output_type -> kith.v1.MyCasesResponse
+	9,  // 57: kith.v1.Cases.MarkRead:output_type -> kith.v1.MarkCaseReadResponse
+	11, // 58: kith.v1.Cases.List:output_type -> kith.v1.ListCasesResponse
+	13, // 59: kith.v1.Cases.Claim:output_type -> kith.v1.ClaimCaseResponse
+	15, // 60: kith.v1.Cases.Move:output_type -> kith.v1.MoveCaseResponse
+	17, // 61: kith.v1.Cases.Extend:output_type -> kith.v1.ExtendCaseResponse
+	19, // 62: kith.v1.Cases.Decide:output_type -> kith.v1.DecideCaseResponse
+	21, // 63: kith.v1.Cases.Approve:output_type -> kith.v1.ApproveCaseResponse
+	23, // 64: kith.v1.Cases.File:output_type -> kith.v1.FileReportResponse
+	25, // 65: kith.v1.Cases.Tick:output_type -> kith.v1.TickCaseResponse
+	27, // 66: kith.v1.Cases.Finish:output_type -> kith.v1.FinishCaseResponse
+	29, // 67: kith.v1.Cases.Forget:output_type -> kith.v1.ForgetCaseUserResponse
+	31, // 68: kith.v1.Cases.Link:output_type -> kith.v1.LinkCaseResponse
+	34, // 69: kith.v1.Cases.UpdateStaffQueue:output_type -> kith.v1.UpdateQueueResponse
+	34, // 70: kith.v1.Cases.UpdateTribeQueue:output_type -> kith.v1.UpdateQueueResponse
+	11, // 71: kith.v1.Cases.StaffQueue:output_type -> kith.v1.ListCasesResponse
+	11, // 72: kith.v1.Cases.TribeQueue:output_type -> kith.v1.ListCasesResponse
+	53, // [53:73] is the sub-list for method output_type
+	33, // [33:53] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_cases_cases_proto_init() }
@@ -2592,6 +2613,7 @@ func file_actors_feature_cases_cases_proto_init() {
 	if File_actors_feature_cases_cases_proto != nil {
 		return
 	}
+	file_actors_feature_rights_rights_proto_init()
 	file_actors_feature_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()
 	file_actors_trust_trust_proto_init()

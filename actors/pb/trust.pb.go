@@ -513,6 +513,9 @@ type Case struct {
 	Severe       bool                    `protobuf:"varint,10,opt,name=severe,proto3" json:"severe,omitempty"`                 // Whether a report has the reason CHILD_SAFETY or ILLEGAL.
 	Automated    bool                    `protobuf:"varint,11,opt,name=automated,proto3" json:"automated,omitempty"`           // Whether a detector reported the item.
 	Reporters    uint32                  `protobuf:"varint,12,opt,name=reporters,proto3" json:"reporters,omitempty"`
+	Request      *PrivacyRequest         `protobuf:"bytes,45,opt,name=request,proto3" json:"request,omitempty"`                             // For RIGHTS, unless the case began as a support request.
+	Copies       []*DataCopy             `protobuf:"bytes,46,rep,name=copies,proto3" json:"copies,omitempty"`                               // The copies of a legal hold, or the export for a letter.
+	CopiesUntil  int64                   `protobuf:"varint,47,opt,name=copies_until,json=copiesUntil,proto3" json:"copies_until,omitempty"` // When the copies are deleted, unless the case is closed first.
 	OpenedAt     int64                   `protobuf:"varint,13,opt,name=opened_at,json=openedAt,proto3" json:"opened_at,omitempty"`
 	DueAt        int64                   `protobuf:"varint,14,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"`
 	Extended     bool                    `protobuf:"varint,15,opt,name=extended,proto3" json:"extended,omitempty"` // Whether the deadline has been extended.
@@ -641,6 +644,27 @@ func (x *Case) GetAutomated() bool {
 func (x *Case) GetReporters() uint32 {
 	if x != nil {
 		return x.Reporters
+	}
+	return 0
+}
+
+func (x *Case) GetRequest() *PrivacyRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *Case) GetCopies() []*DataCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *Case) GetCopiesUntil() int64 {
+	if x != nil {
+		return x.CopiesUntil
 	}
 	return 0
 }
@@ -1006,7 +1030,13 @@ type CaseDecision struct {
 	Outcome CaseDecision_Outcome   `protobuf:"varint,1,opt,name=outcome,proto3,enum=kith.v1.CaseDecision_Outcome" json:"outcome,omitempty"`
 	// The explanation for the sanctioned user or the requester, up to 4,096 characters. Reporters do not
 	// receive it. Required except with DISMISS.
-	Statement     string        `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Statement  string             `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
+	Correction *ProfileCorrection `protobuf:"bytes,45,opt,name=correction,proto3" json:"correction,omitempty"` // With CORRECT.
+	Scope      *HoldScope         `protobuf:"bytes,46,opt,name=scope,proto3" json:"scope,omitempty"`           // With HOLD. Omit it to copy all of the user's data.
+	Renew      bool               `protobuf:"varint,47,opt,name=renew,proto3" json:"renew,omitempty"`          // With HOLD: keeps the existing copies for 90 days from now, and makes no new one.
+	// With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
+	// next due when the hold ends.
+	KeepDeadline  bool          `protobuf:"varint,48,opt,name=keep_deadline,json=keepDeadline,proto3" json:"keep_deadline,omitempty"`
 	Sanction      Sanction_Kind `protobuf:"varint,3,opt,name=sanction,proto3,enum=kith.v1.Sanction_Kind" json:"sanction,omitempty"`     // With SANCTION.
 	DurationHours uint32        `protobuf:"varint,4,opt,name=duration_hours,json=durationHours,proto3" json:"duration_hours,omitempty"` // With SANCTION. Zero means until it is lifted.
 	RemoveContent bool          `protobuf:"varint,5,opt,name=remove_content,json=removeContent,proto3" json:"remove_content,omitempty"` // With SANCTION: also deletes the reported content.
@@ -1056,6 +1086,34 @@ func (x *CaseDecision) GetStatement() string {
 		return x.Statement
 	}
 	return ""
+}
+
+func (x *CaseDecision) GetCorrection() *ProfileCorrection {
+	if x != nil {
+		return x.Correction
+	}
+	return nil
+}
+
+func (x *CaseDecision) GetScope() *HoldScope {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+func (x *CaseDecision) GetRenew() bool {
+	if x != nil {
+		return x.Renew
+	}
+	return false
+}
+
+func (x *CaseDecision) GetKeepDeadline() bool {
+	if x != nil {
+		return x.KeepDeadline
+	}
+	return false
 }
 
 func (x *CaseDecision) GetSanction() Sanction_Kind {
@@ -1291,8 +1349,7 @@ var File_actors_trust_trust_proto protoreflect.FileDescriptor
 
 const file_actors_trust_trust_proto_rawDesc = "" +
 	"\n" +
-	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd1\n" +
-	"\n" +
+	"\x18actors/trust/trust.proto\x12\akith.v1\x1a&actors/feature/messages/messages.proto\x1a!actors/feature/rights/holds.proto\x1a\"actors/feature/rights/rights.proto\x1a(actors/feature/sanctions/sanctions.proto\x1a actors/feature/staff/staff.proto\x1a\x17actors/pb/options.proto\"\xd2\v\n" +
 	"\x04Case\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x12.kith.v1.Case.KindR\x04kind\x12)\n" +
@@ -1306,7 +1363,10 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x06severe\x18\n" +
 	" \x01(\bR\x06severe\x12\x1c\n" +
 	"\tautomated\x18\v \x01(\bR\tautomated\x12\x1c\n" +
-	"\treporters\x18\f \x01(\rR\treporters\x12\x1b\n" +
+	"\treporters\x18\f \x01(\rR\treporters\x121\n" +
+	"\arequest\x18- \x01(\v2\x17.kith.v1.PrivacyRequestR\arequest\x12)\n" +
+	"\x06copies\x18. \x03(\v2\x11.kith.v1.DataCopyR\x06copies\x12!\n" +
+	"\fcopies_until\x18/ \x01(\x03R\vcopiesUntil\x12\x1b\n" +
 	"\topened_at\x18\r \x01(\x03R\bopenedAt\x12\x15\n" +
 	"\x06due_at\x18\x0e \x01(\x03R\x05dueAt\x12\x1a\n" +
 	"\bextended\x18\x0f \x01(\bR\bextended\x126\n" +
@@ -1407,10 +1467,16 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\acontext\x18\x03 \x01(\bR\acontext\x12\x1e\n" +
 	"\n" +
 	"unverified\x18\x04 \x01(\bR\n" +
-	"unverified\"\xc8\x03\n" +
+	"unverified\"\xe9\x04\n" +
 	"\fCaseDecision\x127\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x1d.kith.v1.CaseDecision.OutcomeR\aoutcome\x12\x1c\n" +
-	"\tstatement\x18\x02 \x01(\tR\tstatement\x122\n" +
+	"\tstatement\x18\x02 \x01(\tR\tstatement\x12:\n" +
+	"\n" +
+	"correction\x18- \x01(\v2\x1a.kith.v1.ProfileCorrectionR\n" +
+	"correction\x12(\n" +
+	"\x05scope\x18. \x01(\v2\x12.kith.v1.HoldScopeR\x05scope\x12\x14\n" +
+	"\x05renew\x18/ \x01(\bR\x05renew\x12#\n" +
+	"\rkeep_deadline\x180 \x01(\bR\fkeepDeadline\x122\n" +
 	"\bsanction\x18\x03 \x01(\x0e2\x16.kith.v1.Sanction.KindR\bsanction\x12%\n" +
 	"\x0eduration_hours\x18\x04 \x01(\rR\rdurationHours\x12%\n" +
 	"\x0eremove_content\x18\x05 \x01(\bR\rremoveContent\"\xde\x01\n" +
@@ -1491,8 +1557,12 @@ var file_actors_trust_trust_proto_goTypes = []any{
 	(*CaseQueued)(nil),           // 13: kith.v1.CaseQueued
 	(*CaseDeadlineAlert)(nil),    // 14: kith.v1.CaseDeadlineAlert
 	(StaffMember_Role)(0),        // 15: kith.v1.StaffMember.Role
-	(*Content)(nil),              // 16: kith.v1.Content
-	(Sanction_Kind)(0),           // 17: kith.v1.Sanction.Kind
+	(*PrivacyRequest)(nil),       // 16: kith.v1.PrivacyRequest
+	(*DataCopy)(nil),             // 17: kith.v1.DataCopy
+	(*Content)(nil),              // 18: kith.v1.Content
+	(*ProfileCorrection)(nil),    // 19: kith.v1.ProfileCorrection
+	(*HoldScope)(nil),            // 20: kith.v1.HoldScope
+	(Sanction_Kind)(0),           // 21: kith.v1.Sanction.Kind
 }
 var file_actors_trust_trust_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Case.kind:type_name -> kith.v1.Case.Kind
@@ -1500,26 +1570,30 @@ var file_actors_trust_trust_proto_depIdxs = []int32{
 	2,  // 2: kith.v1.Case.reason:type_name -> kith.v1.Case.Reason
 	8,  // 3: kith.v1.Case.subject:type_name -> kith.v1.CaseSubject
 	15, // 4: kith.v1.Case.queue:type_name -> kith.v1.StaffMember.Role
-	6,  // 5: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
-	11, // 6: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
-	5,  // 7: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	3,  // 8: kith.v1.CaseSubject.type:type_name -> kith.v1.CaseSubject.Type
-	4,  // 9: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
-	2,  // 10: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
-	10, // 11: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
-	11, // 12: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
-	16, // 13: kith.v1.Evidence.content:type_name -> kith.v1.Content
-	5,  // 14: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
-	17, // 15: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
-	0,  // 16: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
-	15, // 17: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
-	15, // 18: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
-	6,  // 19: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	16, // 5: kith.v1.Case.request:type_name -> kith.v1.PrivacyRequest
+	17, // 6: kith.v1.Case.copies:type_name -> kith.v1.DataCopy
+	6,  // 7: kith.v1.Case.alert:type_name -> kith.v1.CaseDeadlineAlert.Level
+	11, // 8: kith.v1.Case.proposal:type_name -> kith.v1.CaseDecision
+	5,  // 9: kith.v1.Case.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	3,  // 10: kith.v1.CaseSubject.type:type_name -> kith.v1.CaseSubject.Type
+	4,  // 11: kith.v1.CaseEntry.type:type_name -> kith.v1.CaseEntry.Type
+	2,  // 12: kith.v1.CaseEntry.reason:type_name -> kith.v1.Case.Reason
+	10, // 13: kith.v1.CaseEntry.evidence:type_name -> kith.v1.Evidence
+	11, // 14: kith.v1.CaseEntry.decision:type_name -> kith.v1.CaseDecision
+	18, // 15: kith.v1.Evidence.content:type_name -> kith.v1.Content
+	5,  // 16: kith.v1.CaseDecision.outcome:type_name -> kith.v1.CaseDecision.Outcome
+	19, // 17: kith.v1.CaseDecision.correction:type_name -> kith.v1.ProfileCorrection
+	20, // 18: kith.v1.CaseDecision.scope:type_name -> kith.v1.HoldScope
+	21, // 19: kith.v1.CaseDecision.sanction:type_name -> kith.v1.Sanction.Kind
+	0,  // 20: kith.v1.CaseQueued.kind:type_name -> kith.v1.Case.Kind
+	15, // 21: kith.v1.CaseQueued.queue:type_name -> kith.v1.StaffMember.Role
+	15, // 22: kith.v1.CaseDeadlineAlert.queue:type_name -> kith.v1.StaffMember.Role
+	6,  // 23: kith.v1.CaseDeadlineAlert.level:type_name -> kith.v1.CaseDeadlineAlert.Level
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_actors_trust_trust_proto_init() }
@@ -1528,6 +1602,8 @@ func file_actors_trust_trust_proto_init() {
 		return
 	}
 	file_actors_feature_messages_messages_proto_init()
+	file_actors_feature_rights_holds_proto_init()
+	file_actors_feature_rights_rights_proto_init()
 	file_actors_feature_sanctions_sanctions_proto_init()
 	file_actors_feature_staff_staff_proto_init()
 	file_actors_pb_options_proto_init()

@@ -31,6 +31,8 @@ type Account struct {
 	ClaimedAt int64 `protobuf:"varint,3,opt,name=claimed_at,json=claimedAt,proto3" json:"claimed_at,omitempty"` // When this row was written, in Unix milliseconds.
 	// When a pending account deletion becomes final, in Unix milliseconds, or 0 if none is pending.
 	LeavesAt int64 `protobuf:"varint,4,opt,name=leaves_at,json=leavesAt,proto3" json:"leaves_at,omitempty"`
+	// Whether the deletion is final, and only waits for a legal hold to make its copy.
+	ErasureQueued bool `protobuf:"varint,45,opt,name=erasure_queued,json=erasureQueued,proto3" json:"erasure_queued,omitempty"`
 	// When the user was erased, in Unix milliseconds, or 0. After erasure this row is a tombstone with an
 	// empty user_id, which temporarily prevents reuse of the ID.
 	ErasedAt int64  `protobuf:"varint,5,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"`
@@ -111,6 +113,13 @@ func (x *Account) GetLeavesAt() int64 {
 		return x.LeavesAt
 	}
 	return 0
+}
+
+func (x *Account) GetErasureQueued() bool {
+	if x != nil {
+		return x.ErasureQueued
+	}
+	return false
 }
 
 func (x *Account) GetErasedAt() int64 {
@@ -208,14 +217,15 @@ var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe8\x04\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x95\x05\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
 	"created_at\x18\x02 \x01(\x03R\tcreatedAt\x12\x1d\n" +
 	"\n" +
 	"claimed_at\x18\x03 \x01(\x03R\tclaimedAt\x12\x1b\n" +
-	"\tleaves_at\x18\x04 \x01(\x03R\bleavesAt\x12\x1b\n" +
+	"\tleaves_at\x18\x04 \x01(\x03R\bleavesAt\x12+\n" +
+	"\x0eerasure_queued\x18- \x01(\bB\x04\xb0\xb5\x18\x01R\rerasureQueued\x12\x1b\n" +
 	"\terased_at\x18\x05 \x01(\x03R\berasedAt\x12\x17\n" +
 	"\afree_at\x18\x06 \x01(\x03R\x06freeAt\x12\x12\n" +
 	"\x04done\x18\a \x01(\bR\x04done\x12\x16\n" +

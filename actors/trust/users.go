@@ -70,6 +70,9 @@ func TellUser(tx *entity.Tx, key pb.CaseUserKey, req *pb.LinkCaseRequest) {
 // earlier reports, and learn only whether action was taken.
 func PartyView(c *pb.Case) *pb.Case {
 	shown := &pb.Case{Id: c.Id, Kind: c.Kind, State: c.State}
+	if c.Request != nil {
+		shown.Request = &pb.PrivacyRequest{Right: c.Request.Right}
+	}
 	if c.Proposal != nil {
 		shown.State = pb.Case_OPEN // To a party, WAITING means that it is their turn.
 	}

@@ -51,9 +51,9 @@ func SignUp(tx *entity.Tx) bool {
 	return true
 }
 
-// CancelDeletion cancels a pending account deletion, if any.
+// CancelDeletion cancels a pending account deletion, unless it is already final.
 func CancelDeletion(tx *entity.Tx) {
-	if account := Accounts.Edit(tx); account.LeavesAt != 0 {
+	if account := Accounts.Edit(tx); account.LeavesAt != 0 && !account.ErasureQueued {
 		account.LeavesAt = 0
 		Accounts.Put(tx, account)
 		tx.CancelTimer(nil, &pb.EraseAccountRequest{})

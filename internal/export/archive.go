@@ -10,7 +10,7 @@
 //	files/received/4.ogg, …       accessible files received in direct conversations and groups
 //	manifest.json                 the size and checksum of every other file
 //
-// An export is never stored on the server. It is generated page by page during the download.
+// An export is generated page by page during the download. The server stores one only for a case.
 package export
 
 import (
@@ -42,6 +42,7 @@ type Archive struct {
 	Fetch    Fetch  // if nil, uploaded files are omitted
 	Language string // one of Languages
 	At       time.Time
+	Scope    *pb.HoldScope // if set, selects the messages, and only their attachments are included
 }
 
 // Write streams the export as a ZIP file. If it returns an error, the output is incomplete.
@@ -97,7 +98,7 @@ func (w *writer) writeOtherEntities() error {
 		}
 		more = last != nil
 		for _, ref := range places {
-			if done[ref] {
+			if done[ref] || ref.Kind == pb.Kind_CONVERSATION && !w.includesConversation(ref.ID) {
 				continue
 			}
 			if done[ref] = true; ref.Kind == pb.Kind_CONVERSATION {
@@ -117,7 +118,11 @@ func (w *writer) writeOtherEntities() error {
 func (w *writer) index() error {
 	slices.SortFunc(w.chats, func(a, b chat) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.ID, b.ID)) })
 	m := w.head(w.say("Your data"), "")
-	m = m.raw(`<p class="lead">`).text(w.say("This is a copy of all the data this server stores about you.")).raw("</p>")
+	lead := w.say("This is a copy of all the data this server stores about you.")
+	if w.isNarrowed() {
+		lead = w.say("This copy is limited to selected chats or dates.")
+	}
+	m = m.raw(`<p class="lead">`).text(lead).raw("</p>")
 	m = m.raw(`<p class="soft">`).text(w.say("Exported on")).raw(" ").timestamp(w.At.UnixMilli()).raw(". ").text(w.say("All times are in UTC.")).raw("</p>")
 	m = m.raw("<h2>").text(w.say("Chats")).raw(`</h2><ul class="list">`)
 	for _, c := range w.chats {

@@ -48,7 +48,7 @@ const ownPage = 100
 // ownFiles writes the user's uploads and the pages that list them.
 func (w *writer) ownFiles() error {
 	b := w.newPager("files/", w.say("Your files"))
-	for cursor, more := "", w.Fetch != nil; more; more = cursor != "" {
+	for cursor, more := "", w.Fetch != nil && !w.isNarrowed(); more; more = cursor != "" {
 		var page *pb.ListFilesResponse
 		var unread error
 		err := w.Source(func(v *entity.View) {
@@ -107,6 +107,11 @@ func (pg *pager) attachments(seq uint64, content *pb.Content) error {
 
 // received exports a received file. It omits view-once photos and files from channels and pages.
 func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
+	if w.isNarrowed() { // ownFiles has written nothing, so the file may be the user's own.
+		if own, err := w.attach("files/yours/", &pb.FilePlace{Ref: place.Ref}); err != nil || own.Path != "" {
+			return own, err
+		}
+	}
 	if once { // Omitted even during the minute when the device can download it.
 		return attachment{Ref: place.Ref, Absent: w.say("View-once photos aren’t included in exports.")}, nil
 	}

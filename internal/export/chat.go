@@ -45,8 +45,8 @@ func (w *writer) chat(ref entity.Ref) error {
 		for _, e := range page.GetEvents() {
 			after = e.Seq
 			sent := &pb.MessageSent{}
-			if e.Type != messageSent || proto.Unmarshal(e.Body, sent) != nil {
-				continue // Skip ranges hidden from the user.
+			if e.Type != messageSent || !w.includesTime(e.At) || proto.Unmarshal(e.Body, sent) != nil {
+				continue // Skip ranges that are hidden from the user or out of scope.
 			}
 			if protected {
 				e = w.withhold(e, sent)

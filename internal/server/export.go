@@ -50,6 +50,10 @@ const (
 
 // writeExport writes an archive of all of a user's data. It calls allowed before reading each page.
 func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
+	return n.newArchive(who, language, allowed).Write(to)
+}
+
+func (n *Node) newArchive(who entity.Caller, language string, allowed func(v *entity.View) error) export.Archive {
 	if !slices.Contains(export.Languages, language) {
 		language = export.Languages[0]
 	}
@@ -70,7 +74,7 @@ func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, all
 	fetch := func(place *pb.FilePlace) (*export.OpenFile, error) {
 		return n.fetchForExport(who, place, func() error { return source(func(*entity.View) {}) })
 	}
-	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
+	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}
 }
 
 // fetchForExport opens a file through the download path. It waits for a free transfer slot, but fails

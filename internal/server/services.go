@@ -63,6 +63,7 @@ func (n *Node) listServices(clockRight bool) []service {
 		n.webhookService(),
 		{Open: n.openBackups, Run: n.runBackups},
 		n.fileService(),
+		n.holdService(),
 		n.pushService(),
 		{Mount: n.mountMailbox},
 		n.assistantService(),

@@ -27,6 +27,8 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Query(getExport),
 	entity.Command(stopExport),
 	entity.Command(downloadExport),
+	entity.Command(grantExport),
+	entity.Command(noteStaffExport),
 
 	entity.Command(remove),
 	entity.Query(deletionPolicy),

@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -15,6 +16,10 @@ const relatedEntitiesBatch = 200
 // beginErasure marks the user as erased, so that they can no longer be found or contacted. Later Steps
 // delete their data in batches.
 func beginErasure(tx *entity.Tx) {
+	if trust.HoldPending(tx) {
+		waitForHold(tx)
+		return
+	}
 	account, _ := user.Accounts.Get(tx)
 	seq := tx.Emit(&pb.AccountErased{})
 	user.Accounts.Put(tx, &pb.Account{
@@ -22,6 +27,21 @@ func beginErasure(tx *entity.Tx) {
 		ErasedId: account.GetUserId(), ErasedSeq: seq,
 	})
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})
+}
+
+// An erasure that waits for a hold is retried after half the time that it has waited, clamped to this range.
+const minHoldRetry, maxHoldRetry = time.Second, 15 * time.Minute
+
+// waitForHold locks the account irrevocably, and retries its erasure until the hold has made its copy or ended.
+func waitForHold(tx *entity.Tx) {
+	account := user.Accounts.Edit(tx)
+	if !account.ErasureQueued {
+		account.ErasureQueued, account.LeavesAt = true, tx.Now().UnixMilli()
+		user.Accounts.Put(tx, account)
+		tx.Emit(&pb.UserRestricted{})
+	}
+	wait := min(max(tx.Now().Sub(time.UnixMilli(account.LeavesAt))/2, minHoldRetry), maxHoldRetry)
+	tx.TellAtAnonymous(nil, tx.Now().Add(wait), &pb.EraseAccountRequest{})
 }
 
 // afterAll is a cursor that sorts after every row of an entity.

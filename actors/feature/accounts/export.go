@@ -138,3 +138,19 @@ func downloadExport(tx *entity.Tx, req *pb.DownloadExportRequest) (*pb.DownloadE
 	}
 	return &pb.DownloadExportResponse{}, nil
 }
+
+// grantExport answers a rights request. The review by staff replaces the waiting period.
+func grantExport(tx *entity.Tx, _ *pb.GrantExportRequest) (*pb.DataRightsResponse, error) {
+	now := tx.Now()
+	row := &pb.RequestedExport{AskedAt: now.UnixMilli(), From: now.UnixMilli(), Until: now.Add(exportWindow.Of(tx)).UnixMilli()}
+	exports.Put(tx, row)
+	tx.Emit(&pb.ExportRequested{Times: activeExport(tx, row)})
+	return &pb.DataRightsResponse{}, nil
+}
+
+// noteStaffExport alerts the user to an export for a letter, which an impostor may have written.
+func noteStaffExport(tx *entity.Tx, _ *pb.NoteStaffExportRequest) (*pb.DataRightsResponse, error) {
+	operators.Put(tx, &pb.OperatorExport{At: tx.Now().UnixMilli()})
+	tx.Emit(&pb.ExportDownloaded{})
+	return &pb.DataRightsResponse{}, nil
+}

@@ -26,8 +26,10 @@ var Feature = entity.Feature{Name: "cases", Parts: []entity.Part{
 	entity.Command(decide),
 	entity.Command(approve),
 	trust.DefineOutcome(pb.CaseDecision_DISMISS, trust.Outcome{Kinds: []pb.Case_Kind{pb.Case_REPORT}, ForTribes: true}),
-	trust.DefineOutcome(pb.CaseDecision_ANSWER, trust.Outcome{Kinds: []pb.Case_Kind{pb.Case_SUPPORT, pb.Case_RIGHTS, pb.Case_LEGAL, pb.Case_INCIDENT}}),
-	trust.DefineOutcome(pb.CaseDecision_REFUSE, trust.Outcome{Kinds: []pb.Case_Kind{pb.Case_RIGHTS, pb.Case_LEGAL}}),
+	trust.DefineOutcome(pb.CaseDecision_ANSWER, trust.Outcome{ // Closing a case releases its hold.
+		Kinds: []pb.Case_Kind{pb.Case_SUPPORT, pb.Case_RIGHTS, pb.Case_LEGAL, pb.Case_INCIDENT}, NeedsApproval: trust.HasHold,
+	}),
+	trust.DefineOutcome(pb.CaseDecision_REFUSE, trust.Outcome{Kinds: []pb.Case_Kind{pb.Case_RIGHTS, pb.Case_LEGAL}, NeedsApproval: trust.HasHold}),
 
 	entity.Command(tick),
 	entity.Command(finish),
@@ -72,9 +74,9 @@ func open(tx *entity.Tx, req *pb.OpenCaseRequest) (*pb.OpenCaseResponse, error) 
 	case req.Kind == pb.Case_SUPPORT:
 		c.Queue = pb.StaffMember_SUPPORT
 		err = openAsRequester(tx, c, req)
-	case req.Kind == pb.Case_RIGHTS && req.UserId == "":
-		err = openAsRequester(tx, c, req)
-	case req.Kind == pb.Case_RIGHTS || req.Kind == pb.Case_LEGAL || req.Kind == pb.Case_INCIDENT:
+	case req.Kind == pb.Case_RIGHTS:
+		err = openRightsRequest(tx, c, req)
+	case req.Kind == pb.Case_LEGAL || req.Kind == pb.Case_INCIDENT:
 		err = openAsStaff(tx, c, req)
 	default:
 		err = entity.ErrFieldInvalid.With("kind", "must be SUPPORT, RIGHTS, LEGAL or INCIDENT")
@@ -118,6 +120,7 @@ func openAsStaff(tx *entity.Tx, c *pb.Case, req *pb.OpenCaseRequest) error {
 			return entity.ErrFieldInvalid.With("due_at", "must be within the next year")
 		}
 		c.DueAt = req.DueAt
+		tx.Tell(entity.User(tx.Self().Tenant, c.About), &pb.LinkLegalCaseRequest{CaseId: tx.Self().ID})
 	}
 	trust.Open(tx, c)
 	record(tx, c, trust.Staff, "case.open", &pb.CaseEntry{Type: pb.CaseEntry_NOTE, Text: req.Text})

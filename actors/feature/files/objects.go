@@ -38,7 +38,7 @@ type inventory struct {
 
 // Objects calls yield for every object that the store refers to, and stops at the first error. It may
 // report an object twice but never misses one: from upload to deletion, an object is always referenced by
-// its upload's row, a pending RetainBlob tell or the blob index.
+// its upload's row, a pending RetainBlob tell, the blob index or a case.
 func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) error) error {
 	in := &inventory{registry: registry, rows: rows, yield: yield}
 	in.policy, _ = policy.Profile("dev")
@@ -55,7 +55,10 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 		if err := in.encrypted(t); err != nil {
 			return err
 		}
-		if err := in.users(t, in.owner); err != nil {
+		if err := in.entities(t, pb.Kind_USER, in.owner); err != nil {
+			return err
+		}
+		if err := in.dataCopies(t); err != nil {
 			return err
 		}
 	}
@@ -119,7 +122,10 @@ func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func
 			err = in.encrypted(t)
 		}
 		if err == nil {
-			err = in.users(t, func(ref entity.Ref) error {
+			err = in.dataCopies(t)
+		}
+		if err == nil {
+			err = in.entities(t, pb.Kind_USER, func(ref entity.Ref) error {
 				names, err := in.unfinished(ref)
 				return cmp.Or(err, yield(t, names))
 			})
@@ -191,8 +197,8 @@ func (in *inventory) encrypted(t entity.Tenant) (err error) {
 	return err
 }
 
-func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error {
-	for last := (entity.Ref{Tenant: t, Kind: pb.Kind_USER}); ; {
+func (in *inventory) entities(t entity.Tenant, kind pb.Kind, visit func(entity.Ref) error) error {
+	for last := (entity.Ref{Tenant: t, Kind: kind}); ; {
 		next, err := entity.EntitiesAfter(in.rows, last, inventoryBatch)
 		if err != nil || len(next) == 0 {
 			return err

@@ -21,6 +21,8 @@ import (
 // Feature registers the Profiles service and the name entity kind.
 var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(change),
+	entity.Query(checkCorrection),
+	entity.Command(correct),
 
 	entity.Kind(pb.Kind_NAME, entity.WithoutLog(nameNumber)),
 	entity.Command(claim),
@@ -61,8 +63,20 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	old, _ := user.Profiles.Get(tx)
-	p := user.Profiles.Edit(tx)
+	p, err := changed(tx, req)
+	if err != nil {
+		return nil, err
+	}
+	if old, _ := user.Profiles.Get(tx); !proto.Equal(old, p) {
+		user.Profiles.Put(tx, p)
+		tx.Emit(&pb.ProfileChanged{})
+	}
+	return &pb.ChangeProfileResponse{}, nil
+}
+
+// changed returns a copy of the profile with the requested changes, and an error if it is invalid.
+func changed(v entity.Viewer, req *pb.ChangeProfileRequest) (*pb.Profile, error) {
+	p := user.Profiles.Edit(v)
 	for _, set := range []struct{ to, from *string }{
 		{&p.FirstName, req.FirstName}, {&p.LastName, req.LastName}, {&p.Bio, req.Bio}, {&p.Avatar, req.Avatar}, {&p.Gender, req.Gender},
 		{&p.PhoneNumber, req.PhoneNumber},
@@ -74,15 +88,7 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 	if digits, ok := phonenumber.Parse(req.GetPhoneNumber()); ok {
 		p.PhoneNumber = phonenumber.Format(digits)
 	}
-	if err := validate(tx.Policy(), p); err != nil {
-		return nil, err
-	}
-	if proto.Equal(old, p) {
-		return &pb.ChangeProfileResponse{}, nil
-	}
-	user.Profiles.Put(tx, p)
-	tx.Emit(&pb.ProfileChanged{})
-	return &pb.ChangeProfileResponse{}, nil
+	return p, validate(v.Policy(), p)
 }
 
 func validate(pol *policy.Policy, p *pb.Profile) error {

@@ -42,6 +42,7 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.Command(remind),
 	entity.After(revokeTrustOnSignOut),
 	entity.Before(beforeDeleteAccount),
+	entity.Query(checkRequesterIdentity),
 	entity.Before(beforeSignOutDevice),
 	entity.Before(trusted[*pb.ExportRequest]),
 	entity.Before(beforeDownloadExport),

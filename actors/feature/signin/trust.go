@@ -279,6 +279,10 @@ func revokeTrustOnSignOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	return nil
 }
 
+func checkRequesterIdentity(v *entity.View, _ *pb.CheckRequesterIdentityRequest) (*pb.DataRightsResponse, error) {
+	return &pb.DataRightsResponse{}, requireConfirmed(v)
+}
+
 func beforeDeleteAccount(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
 	return requireConfirmed(tx)
 }

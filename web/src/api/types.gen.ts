@@ -106,7 +106,8 @@ export interface Methods {
   'Accounts.Delete': [DeleteAccountRequest, DeleteAccountResponse];
   /**
    * DeletionPolicy returns whether Delete also deletes the caller's messages, and how long the deletion
-   * can be canceled.
+   * can be canceled. Evidence in open staff cases and copies under a legal hold outlive the account. The
+   * response does not reveal whether any exist, so clients should always mention both exceptions.
    */
   'Accounts.DeletionPolicy': [DeletionPolicyRequest, DeletionPolicyResponse];
   /** CancelDelete cancels the scheduled deletion of the caller's account. */
@@ -303,13 +304,18 @@ export interface Methods {
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
   /** Delete removes one entry from the caller's history, or clears the history. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
+  /** GetRestriction returns whether the processing of the caller's data is restricted at their request. */
+  'DataRights.GetRestriction': [GetProcessingRestrictionRequest, GetProcessingRestrictionResponse];
+  /** EndRestriction ends the restriction, if there is one. It does not restore the withdrawn consents. */
+  'DataRights.EndRestriction': [EndProcessingRestrictionRequest, EndProcessingRestrictionResponse];
   /** Grant replaces a user's roles. */
   'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
   /** Roles returns the roles that the caller can use. */
   'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
   /**
    * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
-   * another user, a legal case or an incident. To report abuse, use Reports.Send.
+   * another user, a legal case or an incident. To report abuse, use Reports.Send. A user's rights request fails
+   * with `identity_confirmation_required` unless they have recently confirmed a credential.
    */
   'Cases.Open': [OpenCaseRequest, OpenCaseResponse];
   /** Reply adds a message from the requester, a reviewer's reply to the requester, or a note for reviewers. */
@@ -1950,6 +1956,7 @@ export type Query =
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
+  | 'DataRights.GetRestriction'
   | 'Staff.Roles'
   | 'Cases.Get'
   | 'Cases.Mine'
@@ -2095,6 +2102,8 @@ export interface Events {
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
   FavouritesChanged: FavouritesChanged;
+  ProcessingRestrictionChanged: ProcessingRestrictionChanged;
+  DataCopyRequested: DataCopyRequested;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
   CaseUpdated: CaseUpdated;
@@ -3252,7 +3261,7 @@ export interface GetExportResponse {
 export interface ExportTimes {
   from?: number;
   until?: number;
-  /** The device that requested the export. */
+  /** The device that requested the export. Empty if staff granted it in a rights request. */
   device_id?: string;
 }
 
@@ -4115,6 +4124,53 @@ export interface BrowsingRecord {
   at?: number;
 }
 
+export type PrivacyRequestRight =
+  | 'RIGHT_UNSPECIFIED'
+  | 'ACCESS'
+  | 'CORRECTION'
+  | 'ERASURE'
+  | 'RESTRICTION'
+  | 'OBJECTION'
+  | 'OTHER';
+
+/** A PrivacyRequest describes a case of the kind RIGHTS. */
+export interface PrivacyRequest {
+  right?: PrivacyRequestRight;
+  /**
+   * Whether the user made the request on their own device, and passed the same identity check as for deleting
+   * the account.
+   */
+  confirmed?: boolean;
+  /** Whether staff entered the request. The case's second entry records the identity check. */
+  letter?: boolean;
+}
+
+/** A ProfileCorrection replaces the profile fields that are present. Their limits are those of Profiles.Change. */
+export interface ProfileCorrection {
+  first_name?: string;
+  last_name?: string;
+  bio?: string;
+  gender?: string;
+}
+
+export type GetProcessingRestrictionRequest = Record<string, never>;
+
+export interface GetProcessingRestrictionResponse {
+  /** Unix milliseconds. Zero if processing is not restricted. */
+  since?: number;
+}
+
+export interface EndProcessingRestrictionRequest {
+  request_id?: string;
+}
+
+export type EndProcessingRestrictionResponse = Record<string, never>;
+
+/** ProcessingRestrictionChanged is sent when a restriction on processing a user's data begins or ends. */
+export interface ProcessingRestrictionChanged {
+  restricted?: boolean;
+}
+
 export interface GrantStaffRolesRequest {
   request_id?: string;
   user_id: string;
@@ -4141,6 +4197,46 @@ export type StaffMemberRole =
   | 'AUDITOR'
   /** Grants roles. */
   | 'ADMIN';
+
+/** A HoldScope selects the messages and attachments of a copy. Account data is always included. */
+export interface HoldScope {
+  /** Up to 100. Empty means all of the user's conversations. */
+  conversation_ids?: number[];
+  /** Unix milliseconds, inclusive. Zero means no limit. */
+  from?: number;
+  /** Unix milliseconds, exclusive. Zero means no limit. */
+  until?: number;
+}
+
+export type DataCopyState =
+  | 'STATE_UNSPECIFIED'
+  | 'PENDING'
+  | 'READY'
+  /** The account's erasure began before the copy could be written. */
+  | 'FAILED';
+
+/** A DataCopy is a user's data export, stored in a case. Download it from GET /v1/cases/<case_id>/copies/<id>. */
+export interface DataCopy {
+  /** The seq of the decision that created it. */
+  id?: number;
+  state?: DataCopyState;
+  scope?: HoldScope;
+  /** Unix milliseconds. */
+  approved_at?: number;
+  /** The number of attempts to write it. */
+  attempt?: number;
+  /** The size of the ZIP file. */
+  bytes?: number;
+  /** The hash of the ZIP file, in hex. */
+  sha256?: string;
+  /** When its disclosure ends, in Unix milliseconds. Zero if it was never disclosed. */
+  download_until?: number;
+  /** The number of downloads that were started. */
+  downloads?: number;
+}
+
+/** DataCopyRequested makes the server write a case's pending copies. It is never sent to clients. */
+export type DataCopyRequested = Record<string, never>;
 
 export type SanctionKind =
   | 'KIND_UNSPECIFIED'
@@ -4213,6 +4309,12 @@ export interface Case {
   /** Whether a detector reported the item. */
   automated?: boolean;
   reporters?: number;
+  /** For RIGHTS, unless the case began as a support request. */
+  request?: PrivacyRequest;
+  /** The copies of a legal hold, or the export for a letter. */
+  copies?: DataCopy[];
+  /** When the copies are deleted, unless the case is closed first. */
+  copies_until?: number;
   opened_at?: number;
   due_at?: number;
   /** Whether the deadline has been extended. */
@@ -4349,6 +4451,17 @@ export interface CaseDecision {
    * receive it. Required except with DISMISS.
    */
   statement?: string;
+  /** With CORRECT. */
+  correction?: ProfileCorrection;
+  /** With HOLD. Omit it to copy all of the user's data. */
+  scope?: HoldScope;
+  /** With HOLD: keeps the existing copies for 90 days from now, and makes no new one. */
+  renew?: boolean;
+  /**
+   * With HOLD: keeps the case's deadline, because the order also requires a disclosure. Otherwise, the case is
+   * next due when the hold ends.
+   */
+  keep_deadline?: boolean;
   /** With SANCTION. */
   sanction?: SanctionKind;
   /** With SANCTION. Zero means until it is lifted. */
@@ -4391,6 +4504,10 @@ export interface OpenCaseRequest {
   kind?: CaseKind;
   /** Up to 4,096 characters. */
   text?: string;
+  /** For RIGHTS. The default is OTHER. */
+  right?: PrivacyRequestRight;
+  /** Required for RIGHTS with `user_id`: how staff verified that the letter came from that user. */
+  identity_check?: string;
   /** For privacy staff: the user that a letter or an order concerns. */
   user_id?: string;
   /** For LEGAL: the order's deadline, in Unix milliseconds. */

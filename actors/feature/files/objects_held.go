@@ -1,0 +1,28 @@
+package files
+
+import (
+	"bytes"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/trust"
+)
+
+// dataCopies yields the objects of the data copies in a tenant's cases, including those being written.
+func (in *inventory) dataCopies(t entity.Tenant) error {
+	return in.entities(t, pb.Kind_CASE, func(ref entity.Ref) error {
+		var last pb.DataCopyPartKey
+		return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
+			for key, part := range trust.CopyParts.ScanAfter(v, nil, last) {
+				o := Object{Tenant: t, Name: part.Object, Bytes: part.Bytes}
+				if part.Bytes > 0 {
+					o.MatchesHash = func(hash []byte) (bool, error) { return bytes.Equal(hash, part.Sha256), nil }
+				}
+				if last, found = key, append(found, o); len(found) == inventoryBatch {
+					return found, true
+				}
+			}
+			return found, false
+		})
+	})
+}

@@ -1,0 +1,146 @@
+package rights
+
+import (
+	"time"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/trust"
+)
+
+const (
+	day = 24 * time.Hour
+
+	// holdTTL is how long a hold lasts unless it is renewed, as in 18 U.S.C. § 2703(f).
+	holdTTL = 90 * day
+	// downloadWindow is how long one approval allows downloads.
+	downloadWindow = 7 * day
+
+	// maxCopies and maxScopeConversations limit the size of a case's row.
+	maxCopies             = 10
+	maxScopeConversations = 100
+)
+
+func always(entity.Viewer, *pb.Case) bool { return true }
+
+func canCopy(v entity.Viewer, c *pb.Case) bool { return hasAccount(v, c) && len(c.Copies) < maxCopies }
+
+func canHold(v entity.Viewer, c *pb.Case) bool { return hasAccount(v, c) || trust.HasHold(v, c) }
+
+func validateHold(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
+	switch from, until := d.Scope.GetFrom(), d.Scope.GetUntil(); {
+	case d.Renew && d.Scope != nil:
+		return entity.ErrFieldInvalid.With("scope", "must be omitted when renewing a hold")
+	case d.Renew && !trust.HasHold(tx, c):
+		return errCopyNotFound
+	case !d.Renew && !canCopy(tx, c):
+		return errCannotCopy.With(maxCopies)
+	case len(d.Scope.GetConversationIds()) > maxScopeConversations:
+		return errScopeTooLarge.With(maxScopeConversations)
+	case from < 0 || from > tx.Now().UnixMilli() || until != 0 && until <= from:
+		return errInvalidHoldPeriod
+	}
+	return nil
+}
+
+func applyHold(tx *entity.Tx, c *pb.Case, d *pb.CaseDecision) error {
+	if !d.Renew {
+		addCopy(tx, c, d.Scope)
+	}
+	renewCopies(tx, c)
+	if !d.KeepDeadline {
+		setDueAtExpiry(c)
+	}
+	return nil
+}
+
+func applyDisclosure(tx *entity.Tx, c *pb.Case, _ *pb.CaseDecision) error {
+	allowDownloads(tx, c)
+	setDueAtExpiry(c)
+	return nil
+}
+
+// setDueAtExpiry replaces the deadline of an order that has been met, so that staff are alerted before the hold ends.
+func setDueAtExpiry(c *pb.Case) { c.DueAt, c.Alert = c.CopiesUntil, 0 }
+
+func allowDownloads(tx *entity.Tx, c *pb.Case) {
+	for _, cp := range c.Copies {
+		cp.DownloadUntil = tx.Now().Add(downloadWindow).UnixMilli()
+	}
+}
+
+func download(tx *entity.Tx, req *pb.DownloadDataCopyRequest) (*pb.DownloadDataCopyResponse, error) {
+	c, _, err := trust.RequireReviewer(tx)
+	if err != nil {
+		return nil, err
+	}
+	cp := findCopy(c, req.CopyId)
+	switch {
+	case cp == nil || cp.State == pb.DataCopy_FAILED || c.State == pb.Case_CLOSED:
+		return nil, errCopyNotFound
+	case cp.DownloadUntil <= tx.Now().UnixMilli():
+		return nil, errDisclosureRequired
+	case cp.State == pb.DataCopy_PENDING:
+		return nil, errCopyNotReady
+	}
+	resp := &pb.DownloadDataCopyResponse{}
+	for _, part := range trust.CopyParts.Scan(tx, pb.DataCopyPartByCopyAttempt(cp.Id, cp.Attempt)) {
+		resp.Parts = append(resp.Parts, part)
+	}
+	cp.Downloads++
+	trust.Audit(tx, "case.download", c)
+	trust.Save(tx, c)
+	return resp, nil
+}
+
+func copyTTL(c *pb.Case) time.Duration {
+	if c.Kind == pb.Case_LEGAL {
+		return holdTTL
+	}
+	return downloadWindow
+}
+
+// renewCopies restarts the retention period of all of a case's copies.
+func renewCopies(tx *entity.Tx, c *pb.Case) {
+	until := tx.MaxNow().Add(copyTTL(c))
+	c.CopiesUntil = until.UnixMilli()
+	tx.TellAtAnonymous(nil, until, &pb.ExpireDataCopiesRequest{})
+}
+
+// expire deletes expired copies. A restore restarts their period, because the backup may predate a renewal.
+func expire(tx *entity.Tx, req *pb.ExpireDataCopiesRequest) (*pb.HoldsResponse, error) {
+	if c := trust.Cases.Edit(tx); len(c.Copies) > 0 {
+		until, over := tx.WaitUntil(time.UnixMilli(c.CopiesUntil), copyTTL(c), req)
+		if c.CopiesUntil = until.UnixMilli(); over {
+			deleteCopies(tx, c)
+		}
+		trust.Save(tx, c)
+	}
+	return &pb.HoldsResponse{}, nil
+}
+
+// beforeFinishCase deletes the copies of a case that has just been closed.
+func beforeFinishCase(tx *entity.Tx, req *pb.FinishCaseRequest) error {
+	c := trust.Cases.Edit(tx)
+	if c.State != pb.Case_CLOSED || req.After != 0 {
+		return nil
+	}
+	if c.Kind == pb.Case_LEGAL && hasAccount(tx, c) {
+		tellSubject(tx, c, &pb.LinkLegalCaseRequest{CaseId: c.Id, Closed: true})
+	}
+	if len(c.Copies) > 0 {
+		deleteCopies(tx, c)
+		trust.Save(tx, c)
+	}
+	return nil
+}
+
+// link runs on the user that an order names. It emits no event, which would reveal the order.
+func link(tx *entity.Tx, req *pb.LinkLegalCaseRequest) (*pb.HoldsResponse, error) {
+	if key := (pb.LegalCaseLinkKey{Id: req.CaseId}); req.Closed {
+		trust.LegalCases.Delete(tx, key)
+	} else {
+		trust.LegalCases.Put(tx, key, &pb.LegalCaseLink{})
+	}
+	return &pb.HoldsResponse{}, nil
+}
