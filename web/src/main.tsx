@@ -7,6 +7,7 @@ import './ui/kith.css';
 import './accounts/state.ts';
 import { closeCode, connected } from './api/socket.ts';
 import { adoptSession, replacesSession, session, consumeSignInLink } from './api/session.ts';
+import { staffRoles, unreadCases } from './cases/state.ts';
 import { reminderDue } from './catchup/entry.ts';
 import { startEncryption } from './encryption/routing.ts';
 import { ignoreImeKeys } from './ui/ime.ts';
@@ -31,7 +32,7 @@ import './profiles/appearance.ts';
 import './profiles/export-state.ts';
 import { startPresence as beginPresence } from './profiles/presence.ts';
 import { startPush } from './push/entry.ts';
-import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toTribe } from './route.ts';
+import { readRoute, route, toAsk, toNearby, toPerson, toSettings, toStaff, toTribe } from './route.ts';
 import { isAssistant, isMuted } from './store/dialog.ts';
 import { dialogs, me, nameOf, person, tribes, unread } from './store/state.ts';
 import { startSync } from './store/sync.ts';
@@ -64,6 +65,8 @@ function App() {
         <main>
           {at.at === 'settings' ? (
             <Lazy load={() => import('./profiles/settings.tsx')} what="Settings" />
+          ) : at.at === 'staff' ? (
+            <Lazy load={() => import('./staff/area.tsx')} what="StaffArea" props={at} />
           ) : at.at === 'people' ? (
             <Lazy load={() => import('./people/people.tsx')} what="People" />
           ) : at.at === 'tribes' ? (
@@ -94,7 +97,7 @@ function App() {
 }
 
 function NavRail() {
-  const { at } = route.value;
+  const at = 'tribe' in route.value ? 'tribes' : route.value.at;
   const asked = incomingFriendRequests().length + followRequests.value.length + unreadPersonNotices.value;
   const here = (is: boolean) => (is ? 'page' : undefined);
   return (
@@ -147,9 +150,21 @@ function NavRail() {
         </a>
       )}
       <span class="rest" />
+      {staffRoles.value.length > 0 && (
+        <a class="go staff-link" href={toStaff()} aria-current={here(at === 'staff')}>
+          <Icon name="staff" />
+          <span>{t.staff}</span>
+        </a>
+      )}
       <a class="go" href={toSettings()} aria-current={here(at === 'settings')}>
         <Icon name="settings" />
         <span>{t.settings}</span>
+        {unreadCases.value > 0 && (
+          <span class="badge">
+            {formatNumber(unreadCases.value)}
+            <span class="sr"> {t.unreadWord}</span>
+          </span>
+        )}
       </a>
       <a class="me" href={toSettings('profile')} aria-label={t.yourProfile(nameOf(person(me.value)))}>
         <PersonAvatar id={me.value} size={36} presence />

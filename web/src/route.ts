@@ -18,6 +18,7 @@ export type Route =
   | { at: 'nearby'; places?: boolean }
   | { at: 'people'; who: string; activity?: boolean }
   | { at: 'ask'; who: string }
+  | { at: 'staff'; page: string; tribe?: number } // See staff/area.tsx.
   | { at: 'settings'; page: string };
 
 const read = (): Route => {
@@ -33,6 +34,7 @@ const read = (): Route => {
       room: b === 'room',
       link: b === 'join' ? c : undefined,
     };
+  if (at === 't' && conversation && b === 'reports') return { at: 'staff', page: c ?? '', tribe: conversation };
   if (at === 'people-activity') return { at: 'people', who: '', activity: true };
   if (at === 'stickers') return { at: 'chats', stickers: a };
   if (at === 'public') return { at, username: '' };
@@ -46,7 +48,7 @@ const read = (): Route => {
   } catch {
     /* Treat a malformed URL as an unknown route. */
   }
-  return at === 'settings' ? { at, page: a ?? '' } : { at: 'chats' };
+  return at === 'settings' || at === 'staff' ? { at, page: a ?? '' } : { at: 'chats' };
 };
 
 export const route = signal(read());
@@ -69,6 +71,9 @@ export const toComment = (post: string, seq?: number) => (seq ? `${post}/comment
 export const toAsk = (id = '') => `#/ask${id && `/${encodeURIComponent(id)}`}`;
 export const toNearby = '#/nearby';
 export const toSettings = (page = '') => `#/settings${page && `/${page}`}`;
+/** toStaff returns the URL of a case or section in the staff area, or of a case in a tribe's queue. */
+export const toStaff = (page: number | string = '', tribe?: number) =>
+  `${tribe ? toTribe(tribe, 'reports') : '#/staff'}${page && `/${page}`}`;
 export const navigate = (to: string) => {
   location.hash = to;
 };

@@ -1,7 +1,7 @@
 // Global keyboard shortcuts. Components handle their own keys; profiles/shortcuts.tsx shows the full list.
 
 import { openShortcuts } from './profiles/open.tsx';
-import { navigate, route, toAsk, toChat, toTribe } from './route.ts';
+import { navigate, route, toAsk, toChat, toStaff, toTribe } from './route.ts';
 import { showsResults, focusSearch } from './search/state.ts';
 import { chats } from './store/state.ts';
 
@@ -51,6 +51,7 @@ function back() {
   if (up) return up.click();
   if (at.at === 'tribes' && at.path[0])
     return navigate(at.path[1] && Number(at.path[0]) ? toTribe(at.path[0]) : toTribe());
+  if (at.at === 'staff' && at.page) return navigate(toStaff('', at.tribe));
   if (at.at === 'ask' && at.who) return navigate(toAsk());
   if (at.at === 'chat' && at.files) return navigate(toChat(at.conversation, 'details'));
   if (at.at !== 'chat' || at.details) return navigate(at.at === 'chat' ? toChat(at.conversation) : '#/');

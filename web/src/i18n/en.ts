@@ -12,6 +12,7 @@ export const en = {
   ask: 'Ask',
   nearby: 'Nearby',
   shownNearby: 'you’re visible',
+  staff: 'Staff',
   settings: 'Settings',
   yourProfile: (name: string) => `${name}, your profile`,
   offline: 'You’re offline.',

@@ -13,6 +13,7 @@ export const ru: Text = {
   ask: 'Спросить',
   nearby: 'Рядом',
   shownNearby: 'вас видно',
+  staff: 'Команда',
   settings: 'Настройки',
   yourProfile: (name) => `${name}, ваш профиль`,
   offline: 'Нет соединения.',

@@ -13,6 +13,7 @@ export const zh: Text = {
   ask: '提问',
   nearby: '附近',
   shownNearby: '他人可见',
+  staff: '工作台',
   settings: '设置',
   yourProfile: (name) => `${name}，你的资料`,
   offline: '未连接网络。',

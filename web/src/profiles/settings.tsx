@@ -3,12 +3,13 @@
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { assistants, catalog } from '../assistant/catalog.ts';
+import { staffRoles, unreadCases } from '../cases/state.ts';
 import { deviceState } from '../encryption/state.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { moveFocus } from '../ui/keyboard.ts';
-import { route, toSettings } from '../route.ts';
+import { route, toSettings, toStaff } from '../route.ts';
 import { me, nameOf, person } from '../store/state.ts';
 import { formatBytes, language, languages, formatNumber, t } from '../i18n/all.ts';
 import { theme } from './appearance.ts';
@@ -37,6 +38,7 @@ const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
 const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} what="InviteFriends" />;
+const Help = () => <Lazy load={() => import('../cases/help.tsx')} what="Help" />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
 /** Settings pages in menu order. The profile has its own row above the menu. */
@@ -57,6 +59,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
   invite: { icon: 'share', page: InviteFriends },
+  help: { icon: 'chats', page: Help },
   terms: { icon: 'lock', page: Terms },
 };
 type Name = keyof typeof pages;
@@ -77,6 +80,12 @@ export function Settings() {
         </header>
         <OwnProfileRow open={at === 'profile' || !at} />
         <nav class="menu scroll" aria-label={t.allSettings} onKeyDown={moveFocus}>
+          {staffRoles.value.length > 0 && (
+            <a href={toStaff()} data-item>
+              <Icon name="staff" />
+              {t.staff}
+            </a>
+          )}
           {(Object.keys(pages) as Name[])
             .filter((p) => p !== 'profile' && (p !== 'assistants' || assistants().length || catalog.value?.agreed))
             .filter((p) => p !== 'encryption' || deviceState.value !== 'unavailable')
@@ -91,6 +100,12 @@ export function Settings() {
                 <Icon name={pages[p].icon} />
                 <span class="grow cut">{t.settingsPages[p]}</span>
                 <span class="small faint">{pages[p].value?.()}</span>
+                {p === 'help' && unreadCases.value > 0 && (
+                  <span class="badge">
+                    {formatNumber(unreadCases.value)}
+                    <span class="sr"> {t.unreadWord}</span>
+                  </span>
+                )}
               </a>
             ))}
           <button data-item onClick={signOut}>

@@ -1,0 +1,61 @@
+// Shows the full text and attachments of reported content. URLs are plain text, so that they cannot be opened
+// by accident.
+
+import type { ComponentChildren } from 'preact';
+import type { AlbumItem, Evidence } from '../api/types.gen.ts';
+import { itemsOf, linkOf } from '../files/content.ts';
+import { Document } from '../files/document.tsx';
+import { Tile } from '../files/tile.tsx';
+import { Voice } from '../files/voice.tsx';
+import { fullPreviewText } from '../messages/preview.ts';
+import type { Message } from '../store/log.ts';
+import { extractText } from '../tribes/extract-text.ts';
+import { Lazy } from '../ui/lazy.tsx';
+
+interface Props {
+  evidence: Evidence;
+  caseId: number;
+  author?: string;
+  /** Replaces the attachments, which are then not downloaded. */
+  cover?: ComponentChildren;
+}
+
+export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseId, author, cover }: Props) {
+  const message = { type: 'MessageSent', seq: 0, at: sent_at, by: author, body: { content }, caseId } as Message;
+  const { texts, addresses } = extractText(content);
+  const previews = [content.sticker, linkOf(content)].flatMap((part): AlbumItem[] =>
+    part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
+  );
+  const slides = [...itemsOf(content), ...previews].map((item, index) => ({ message, index, item }));
+  const view = (index: number) =>
+    void import('../files/viewer.tsx').then((m) =>
+      m.viewSlides(0, slides[index]!, { all: async () => slides, below: () => null }),
+    );
+  const File = content.voice ? Voice : content.file && Document;
+  const attachments = (slides.length > 0 || File || content.shared_post) && (
+    <div class="evidence-files">
+      {slides.map(({ item, index }) => (
+        <Tile key={index} item={item} index={index} conversation={0} message={message} stop open={() => view(index)} />
+      ))}
+      {File && (
+        <div class="evidence-file">
+          <File content={content} conversation={0} message={message} stop />
+        </div>
+      )}
+      {content.shared_post && (
+        <Lazy load={() => import('../tribes/shared-post.tsx')} what="SharedPost" props={content.shared_post} quiet />
+      )}
+    </div>
+  );
+  return (
+    <>
+      {attachments && (cover || attachments)}
+      <span class="words">{texts.join('\n') || (!attachments && fullPreviewText({ content }))}</span>
+      {addresses.map((address) => (
+        <p key={address} class="small soft evidence-address" dir="ltr">
+          {address}
+        </p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,85 @@
+// The evidence and history of a case, shown as a chat.
+
+import { useSignal } from '@preact/signals';
+import type { CaseEntry } from '../api/types.gen.ts';
+import type { LoadedCase } from '../cases/api.ts';
+import { CaseBubble } from '../cases/bubble.tsx';
+import { EvidenceContent } from '../cases/evidence.tsx';
+import { joinLabels, label } from '../cases/labels.ts';
+import { strings as common } from '../cases/strings.ts';
+import { Icon } from '../ui/icons.tsx';
+import { useShortcuts } from './keys.tsx';
+import { actorName } from './labels.tsx';
+import { outcomes } from './outcomes.ts';
+import { strings } from './strings.ts';
+
+export function CaseHistory({ case: c, entries }: LoadedCase) {
+  const revealed = useSignal(false);
+  const toggle = () => {
+    revealed.value = !revealed.value;
+  };
+  useShortcuts(c.severe ? [{ key: 'v', name: strings.toggleMedia, act: toggle }] : []);
+  const cover = c.severe && !revealed.value && (
+    <button class="evidence-cover" aria-keyshortcuts="v" onClick={toggle}>
+      <Icon name="eye" />
+      <b>{strings.reveal}</b>
+      <span class="small soft">{strings.revealHint}</span>
+    </button>
+  );
+  const copies = entries
+    .filter((e) => e.evidence)
+    .sort((a, b) => (a.evidence!.sent_at ?? a.at!) - (b.evidence!.sent_at ?? b.at!));
+  return (
+    <>
+      {copies.length > 0 && <h3 class="day">{strings.evidence}</h3>}
+      {copies.map(({ seq, author, evidence = {} }) => (
+        <CaseBubble
+          key={seq}
+          variant={evidence.context ? 'outlined' : 'reported'}
+          title={joinLabels(actorName(author), evidence.context ? strings.context : strings.reported)}
+          at={evidence.sent_at}
+        >
+          {evidence.unverified && (
+            <p class="small evidence-warning">
+              <Icon name="warn" small />
+              {strings.unverified}
+            </p>
+          )}
+          <EvidenceContent evidence={evidence} caseId={c.id!} author={author} cover={cover} />
+        </CaseBubble>
+      ))}
+      <h3 class="day">{strings.history}</h3>
+      {entries
+        .filter((e) => !e.evidence)
+        .map((entry) => (
+          <Entry key={entry.seq} {...entry} />
+        ))}
+    </>
+  );
+}
+
+function Entry({ type, author, text, at, reason, decision }: CaseEntry) {
+  const Details = type !== 'REJECTION' && decision && outcomes[decision.outcome!]?.Details;
+  const title = joinLabels(
+    actorName(author),
+    label(strings.entries, type),
+    label(common.reasons, reason),
+    label(strings.outcomes, decision?.outcome),
+  );
+  const internal = ['NOTE', 'MOVE', 'PROPOSAL', 'REJECTION'].includes(type!);
+  return (
+    <CaseBubble
+      title={title || strings.requester}
+      text={text}
+      at={at}
+      outgoing={type !== 'MESSAGE' && type !== 'REPORT'}
+      variant={internal ? 'internal' : undefined}
+    >
+      {Details && (
+        <div>
+          <Details decision={decision} />
+        </div>
+      )}
+    </CaseBubble>
+  );
+}

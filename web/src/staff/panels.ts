@@ -1,0 +1,5 @@
+import type { ComponentType } from 'preact';
+import type { CasePanelProps } from '../cases/types.ts';
+
+/** panels follow the history in a reviewer's view of a case. A panel returns null if it does not apply. */
+export const panels: ComponentType<CasePanelProps>[] = [];

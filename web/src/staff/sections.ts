@@ -1,0 +1,16 @@
+// The pages of the staff area other than the queues.
+
+import type { ComponentType } from 'preact';
+import type { StaffMemberRole } from '../api/types.gen.ts';
+import type { IconName } from '../ui/icons.tsx';
+
+export interface Section {
+  icon: IconName;
+  /** Any one of these roles shows the section. */
+  roles: StaffMemberRole[];
+  title: () => string;
+  Page: ComponentType;
+}
+
+/** sections are in menu order. A section's URL is #/staff/KEY. */
+export const sections: Record<string, Section> = {};
