@@ -35,6 +35,7 @@ import './roles.test.mjs';
 import './search.test.mjs';
 import './catchup.test.mjs';
 import './push.test.mjs';
+import './rights.test.mjs';
 import './rooms.test.mjs';
 import './stickers.test.mjs';
 import './text.test.mjs';

@@ -29,8 +29,8 @@ func beginErasure(tx *entity.Tx) {
 	tx.Continue(&pb.EraseAccountPageRequest{UserId: account.GetUserId()})
 }
 
-// An erasure that waits for a hold is retried after half the time that it has waited, clamped to this range.
-const minHoldRetry, maxHoldRetry = time.Second, 15 * time.Minute
+// holdPollInterval is how often a waiting erasure checks its holds. Most copies take a few seconds.
+const holdPollInterval = time.Second
 
 // waitForHold locks the account irrevocably, and retries its erasure until the hold has made its copy or ended.
 func waitForHold(tx *entity.Tx) {
@@ -40,8 +40,7 @@ func waitForHold(tx *entity.Tx) {
 		user.Accounts.Put(tx, account)
 		tx.Emit(&pb.UserRestricted{})
 	}
-	wait := min(max(tx.Now().Sub(time.UnixMilli(account.LeavesAt))/2, minHoldRetry), maxHoldRetry)
-	tx.TellAtAnonymous(nil, tx.Now().Add(wait), &pb.EraseAccountRequest{})
+	tx.TellAtAnonymous(nil, tx.Now().Add(holdPollInterval), &pb.EraseAccountRequest{})
 }
 
 // afterAll is a cursor that sorts after every row of an entity.

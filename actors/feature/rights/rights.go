@@ -18,20 +18,20 @@ import (
 // methods that use their tables.
 var Feature = entity.Feature{Name: "rights", Parts: []entity.Part{
 	trust.DefineOutcome(pb.CaseDecision_EXPORT, trust.Outcome{
-		Kinds: requests, KeepsOpen: true, Offered: canCopy, NeedsApproval: isUnconfirmed, Apply: applyExport,
+		Kinds: requests(), KeepsOpen: true, Offered: canCopy, NeedsApproval: isUnconfirmed, Apply: applyExport,
 	}),
-	trust.DefineOutcome(pb.CaseDecision_CORRECT, trust.Outcome{Kinds: requests, Offered: hasAccount, Validate: validateCorrection, Apply: applyCorrection}),
-	trust.DefineOutcome(pb.CaseDecision_ERASE, trust.Outcome{Kinds: requests, Offered: hasAccount, NeedsApproval: erasureNeedsApproval, Apply: applyErasure}),
-	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{Kinds: requests, Offered: hasAccount, Apply: applyRestriction}),
+	trust.DefineOutcome(pb.CaseDecision_CORRECT, trust.Outcome{Kinds: requests(), Offered: hasAccount, Validate: validateCorrection, Apply: applyCorrection}),
+	trust.DefineOutcome(pb.CaseDecision_ERASE, trust.Outcome{Kinds: requests(), Offered: hasAccount, NeedsApproval: erasureNeedsApproval, Apply: applyErasure}),
+	trust.DefineOutcome(pb.CaseDecision_RESTRICT, trust.Outcome{Kinds: requests(), Offered: hasAccount, Apply: applyRestriction}),
 	entity.Command(restrict),
 	entity.Query(getRestriction),
 	entity.Command(endRestriction),
 
 	trust.DefineOutcome(pb.CaseDecision_HOLD, trust.Outcome{
-		Kinds: orders, KeepsOpen: true, Offered: canHold, NeedsApproval: always, Validate: validateHold, Apply: applyHold,
+		Kinds: orders(), KeepsOpen: true, Offered: canHold, NeedsApproval: always, Validate: validateHold, Apply: applyHold,
 	}),
 	trust.DefineOutcome(pb.CaseDecision_DISCLOSE, trust.Outcome{
-		Kinds: orders, KeepsOpen: true, Offered: trust.HasHold, NeedsApproval: always, Apply: applyDisclosure,
+		Kinds: orders(), KeepsOpen: true, Offered: trust.HasHold, NeedsApproval: always, Apply: applyDisclosure,
 	}),
 	entity.Command(link),
 	entity.Command(download),
@@ -47,10 +47,8 @@ var Feature = entity.Feature{Name: "rights", Parts: []entity.Part{
 	entity.Command(discard),
 }}
 
-var (
-	requests = []pb.Case_Kind{pb.Case_RIGHTS}
-	orders   = []pb.Case_Kind{pb.Case_LEGAL}
-)
+func requests() []pb.Case_Kind { return []pb.Case_Kind{pb.Case_RIGHTS} }
+func orders() []pb.Case_Kind   { return []pb.Case_Kind{pb.Case_LEGAL} }
 
 func hasAccount(_ entity.Viewer, c *pb.Case) bool { return !c.AboutErased }
 

@@ -4,14 +4,15 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { GetExportResponse, ExportTimes } from '../api/types.gen.ts';
 import { httpCall } from '../api/http.ts';
-import { connected, toApiError } from '../api/socket.ts';
-import { randomId, session } from '../api/session.ts';
+import { connected } from '../api/socket.ts';
+import { randomId } from '../api/session.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { dismissExportWarning, exportState } from '../profiles/export-state.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
-import { formatBytes, language, formatDateTime, t } from '../i18n/all.ts';
+import { formatBytes, formatDateTime, t } from '../i18n/all.ts';
 import { DeleteAccount } from './delete-account.tsx';
+import { downloadOwnExport } from './download.ts';
 import { strings } from './strings.ts';
 
 const stop = () => exportState.does('Accounts.StopExport', {});
@@ -56,29 +57,6 @@ export const warnOfOperatorExport = (at: number) =>
       </footer>
     </Sheet>
   ));
-
-/** download saves the export as a ZIP file, and calls `arrived` with the number of bytes received so far. */
-async function download(arrived: (size: number) => void) {
-  const answer = await fetch('/v1/export', {
-    headers: { Authorization: `Bearer ${session()?.token}`, 'Accept-Language': language.value },
-  });
-  if (!answer.ok) throw await toApiError(await answer.json());
-  let size = 0;
-  const counted = answer.body!.pipeThrough(
-    new TransformStream<Uint8Array, Uint8Array>({
-      transform(part, to) {
-        arrived((size += part.length));
-        to.enqueue(part);
-      },
-    }),
-  );
-  const url = URL.createObjectURL(await new Response(counted).blob());
-  Object.assign(document.createElement('a'), {
-    href: url,
-    download: `kith-${new Date().toISOString().slice(0, 10)}.zip`,
-  }).click();
-  setTimeout(() => URL.revokeObjectURL(url), 60_000); // Give the browser time to save the file.
-}
 
 /** The maximum delay that setTimeout supports, in milliseconds. */
 const longest = 2 ** 31 - 1;
@@ -137,7 +115,7 @@ function Card({ now: { times, next_allowed_at: again }, online, refresh, does, f
   }, [times?.from, ready]);
   const save = () => {
     arrived.value = 0;
-    download((size) => {
+    downloadOwnExport((size) => {
       arrived.value = size;
     })
       .catch((e: Error) => fails(e.message || strings.copyBroken))

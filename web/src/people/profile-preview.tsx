@@ -13,6 +13,7 @@ import { nearbyEnabled } from '../nearby/state.ts';
 import { ProfileHeader } from '../profiles/person.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { blocked } from './blocked.tsx';
+import { Lazy } from '../ui/lazy.tsx';
 import { DataExport } from '../legal/data-export.tsx';
 import { rules, type RuleAudience, type RuleAction } from './rules.ts';
 import { strings } from './strings.ts';
@@ -102,6 +103,7 @@ export function ProfilePreview() {
         !connected.value && <p class="small soft">{strings.needsConnection}</p>
       )}
       <DataExport />
+      <Lazy load={() => import('../rights/requester.tsx')} what="DataRights" quiet />
     </aside>
   );
 }

@@ -40,7 +40,7 @@ export function dismissExportWarning() {
 
 effect(() => {
   const { times, operator_at: operator } = exportState.value;
-  const stranger = times && times.device_id !== session()?.device;
+  const stranger = times?.device_id && times.device_id !== session()?.device; // An export that staff granted has no device.
   const news = `${stranger ? times.from : ''} ${operator ?? ''}`;
   if ((stranger || operator) && news !== shown && news !== answered()) {
     shown = news;

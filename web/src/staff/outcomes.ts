@@ -3,6 +3,7 @@
 import type { ComponentType } from 'preact';
 import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
+import * as rights from '../rights/decisions.tsx';
 
 interface OutcomeForm {
   /** The keyboard shortcut. Navigation and other actions use j, k, m, n, p, q, v, w, y and z. */
@@ -24,14 +25,19 @@ export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
 
   CORRECT_AGE: { key: 'g' },
 
-  ANSWER: { key: 'a' },
-  REFUSE: { key: 'f' },
-  EXPORT: { key: 'x' },
-  CORRECT: { key: 'c' },
-  ERASE: { key: 'e', destructive: true },
-  RESTRICT: { key: 't' },
-  HOLD: { key: 'h' },
-  DISCLOSE: { key: 'i', destructive: true },
+  ANSWER: { key: 'a', Fields: rights.Effect },
+  REFUSE: { key: 'f', Fields: rights.Effect },
+  EXPORT: { key: 'x', Fields: rights.Effect },
+  CORRECT: { key: 'c', Fields: rights.CorrectionFields, Details: rights.CorrectionDetails },
+  ERASE: { key: 'e', destructive: true, Fields: rights.Effect },
+  RESTRICT: { key: 't', Fields: rights.Effect },
+  HOLD: {
+    key: 'h',
+    initial: (c) => ({ renew: c.about_erased }),
+    Fields: rights.HoldFields,
+    Details: rights.HoldDetails,
+  },
+  DISCLOSE: { key: 'i', destructive: true, Fields: rights.Effect },
 
   NOTIFY: { key: 'b' },
 };

@@ -2,6 +2,7 @@
 
 import type { ComponentType } from 'preact';
 import type { StaffMemberRole } from '../api/types.gen.ts';
+import { newCaseSection } from '../rights/new-case.tsx';
 import type { IconName } from '../ui/icons.tsx';
 
 export interface Section {
@@ -13,4 +14,6 @@ export interface Section {
 }
 
 /** sections are in menu order. A section's URL is #/staff/KEY. */
-export const sections: Record<string, Section> = {};
+export const sections: Record<string, Section> = {
+  letters: newCaseSection,
+};

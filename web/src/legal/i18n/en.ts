@@ -131,7 +131,11 @@ export const en = {
   ],
   messagesGo: 'All messages you sent, for everyone',
   messagesStay: 'Your messages are kept without your name',
-  stays: ['Other people’s messages are kept'],
+  stays: [
+    'Other people’s messages are kept',
+    'Any reported content is kept until staff have reviewed it',
+    'Any copy made under a legal order is kept until that hold ends',
+  ],
   noWayBack: 'Deletion is immediate and can’t be undone. Export any data you want to keep first.',
   backFor: (time: string) => `You have ${time} to change your mind. You can’t use your account during that time.`,
   typeYourId: (id: string) => `Type your user ID to confirm: ${id}`,

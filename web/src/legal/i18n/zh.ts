@@ -104,7 +104,7 @@ export const zh: Strings = {
   ],
   messagesGo: '你发送的所有消息，其他人那里的也会删除',
   messagesStay: '你的消息会保留，但不显示你的名字',
-  stays: ['其他人的消息会保留'],
+  stays: ['其他人的消息会保留', '被举报的内容会保留到工作人员审核完毕', '依法律命令制作的副本会保留到保全结束'],
   noWayBack: '注销立即生效且无法恢复。如需保留数据，请先导出。',
   backFor: (time: string) => `你可以在 ${time}内撤回。在此期间无法使用账号。`,
   typeYourId: (id: string) => `请输入你的用户 ID 以确认：${id}`,
