@@ -95,6 +95,7 @@ func (s *site) chapters() []chapter {
 			guide("previews", "Send link previews and contact cards."),
 			guide("files", "Upload, send and download photos, videos, voice messages and documents."),
 			guide("tribes", "Run communities with roles, posts, events, albums and moderation."),
+			guide("sanctions", "Limit or suspend users, delist conversations, and review appeals."),
 			guide("rooms", "Host live chats for large audiences without storing messages."),
 			guide("nearby", "Find nearby users and places, detect encounters, and share live locations."),
 			guide("push", "Send push notifications to browsers and phones."),

@@ -122,6 +122,12 @@ func (m *method) access() string {
 	if m.Always {
 		says += " Over HTTP, it also works for users with unmet requirements, such as accepting the terms."
 	}
+	switch m.Limited {
+	case pb.Op_DENY:
+		says += " Limited users cannot call it."
+	case pb.Op_PRIVATE_ONLY:
+		says += " Limited users cannot use it in public conversations or with strangers."
+	}
 	if m.Pace > 0 {
 		says += " Calling it again within " + formatValue(m.Pace, "") + " has no effect."
 	}

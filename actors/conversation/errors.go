@@ -8,6 +8,8 @@ var (
 		"latitude must be from -90 to 90, and longitude from -180 to 180")
 	ErrMessageNotFound = entity.DefineError(entity.NotFound, "message_not_found",
 		"message {seq} was not found")
+	ErrDelisted = entity.DefineError(entity.Denied, "conversation_delisted",
+		"moderators have delisted this chat, tribe or page, so nothing in it can be made public")
 	ErrNotGroupOrChannel = entity.DefineError(entity.Invalid, "not_group_or_channel",
 		"this is available only in groups and channels")
 	ErrRoleNotAssignable = entity.DefineError(entity.Denied, "role_not_assignable",

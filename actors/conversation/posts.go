@@ -122,6 +122,8 @@ func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) erro
 		return entity.ErrFieldInvalid.With("readers", "can be set only for posts in a tribe or on a page")
 	case pb.Readers_Kind_name[int32(kind)] == "":
 		return entity.ErrFieldInvalid.With("readers.kind", "must be a known value")
+	case kind == pb.Readers_PUBLIC && IsDelisted(info):
+		return ErrDelisted
 	case kind == pb.Readers_PUBLIC && !OpenToStrangers(info):
 		return errPublicPostRequiresPublicTribe
 	case kind > pb.Readers_MEMBERS && v.Caller().IsTenant():
@@ -153,7 +155,7 @@ func SetReaders(v entity.Viewer, row *pb.PostSettings, readers *pb.Readers) erro
 
 // OpenToStrangers reports whether non-members can read the conversation's public posts.
 func OpenToStrangers(info *pb.Conversation) bool {
-	return info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen
+	return !IsDelisted(info) && (info.GetType() == pb.Conversation_PAGE || info.GetVisibility() == pb.Conversation_PUBLIC && !info.Frozen)
 }
 
 // RecordResponse records that a user other than the author has voted on or RSVPed to a restricted post,

@@ -20,7 +20,13 @@ var PublicChats = policy.NewBool("public_chats", true, policy.Setting[bool]{
 		"The easemob profile disables it because its clients would not warn authors."})
 
 // IsPublic reports whether the conversation is a public group or channel.
-func IsPublic(v entity.Viewer) bool { return Of(v).GetUsername() != "" && PublicChats.Of(v) }
+func IsPublic(v entity.Viewer) bool {
+	return Of(v).GetUsername() != "" && PublicChats.Of(v) && !IsDelisted(Of(v))
+}
+
+// IsDelisted reports whether a sanction keeps non-members from finding and reading the conversation,
+// whatever its settings are.
+func IsDelisted(info *pb.Conversation) bool { return len(info.GetDelistedBy()) > 0 }
 
 // IsVisitor reports whether the caller may read this public chat without being a current member.
 func IsVisitor(v entity.Viewer) bool {

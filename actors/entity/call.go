@@ -12,9 +12,12 @@ import (
 // A Caller is the user and device for which a call is made, as verified by their token.
 type Caller struct {
 	Tenant Tenant
-	User   string // public user id (the token's subject); empty for the server itself
-	Number uint64 // UserNumber(Tenant, User)
-	Device string // the token's device claim
+	// Limited means that the user has a LIMITED sanction. The gateway sets it, so that enforcement needs no
+	// read. It is false in tells and timers, whose cause has already been checked.
+	Limited bool
+	User    string // public user id (the token's subject); empty for the server itself
+	Number  uint64 // UserNumber(Tenant, User)
+	Device  string // the token's device claim
 }
 
 // Ref returns the address of the caller's own entity.
@@ -31,7 +34,7 @@ const (
 // UserCaller returns the Caller for a user's device. An empty device means that the server acts on the
 // user's behalf.
 func UserCaller(t Tenant, user, device string) Caller {
-	return Caller{t, user, UserNumber(t, user), device}
+	return Caller{Tenant: t, User: user, Number: UserNumber(t, user), Device: device}
 }
 
 // KeyCaller returns the Caller for a server key that acts as user, or as the tenant if user is empty.

@@ -23,7 +23,7 @@ func (c *Call) Marshal() ([]byte, error) {
 	}
 	return (&pb.PeerCall{
 		Method: c.Method.Name, To: encodeRef(c.To), User: c.Caller.User, UserNumber: c.Caller.Number,
-		Device: c.Caller.Device, RequestId: c.RequestID, Request: request,
+		Device: c.Caller.Device, Limited: c.Caller.Limited, RequestId: c.RequestID, Request: request,
 	}).MarshalVT()
 }
 
@@ -39,7 +39,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 		return nil, ErrMethodNotFound
 	}
 	c := &Call{Method: m, To: decodeRef(carried.To), RequestID: carried.RequestId, Req: m.New()}
-	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device}
+	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device, Limited: carried.Limited}
 	if err := c.Req.(Message).UnmarshalVT(carried.Request); err != nil {
 		return nil, fmt.Errorf("decode the request of %s: %w", m.Name, err)
 	}

@@ -27,6 +27,7 @@ type Method struct {
 	Yields        bool          // rejected (or delayed, for a timer) while the entity has many pending tells
 	Searches      bool          // rate-limited separately from other queries
 	Always        bool          // available over HTTP to users with unmet requirements
+	Limited       pb.Op_Limited // restriction for callers with a LIMITED sanction
 	Since         uint32        // the Contract version that added it
 	Gateway       bool          // handled by the gateway over HTTP, not by an entity
 	Open          bool          // requires no token
@@ -98,6 +99,7 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 		ReservedBytes: int(op.GetReservesKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(), ExtraRoundTrips: op.GetExtraRoundTrips(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
 		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetUsernameField())),
+		Limited:       op.GetLimited(),
 		creates:       op.GetCreates(), page: op.GetPage(), perUser: op.GetPerUser(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }

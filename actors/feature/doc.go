@@ -51,6 +51,8 @@
 //     NO_SIDE_EFFECTS.
 //   - Set yields: true if any member can cause many tells with the method. Under backpressure the
 //     server then rejects the method and delays its timers.
+//   - If other users see a command's effect, set limited: PRIVATE_ONLY or DENY, so that users who
+//     are limited for spam cannot reach strangers with it.
 //   - Document every public method and event: /docs shows the comments. It extracts events, errors
 //     and limits from your Go code and script, so run `make generate` when those change.
 //

@@ -2352,15 +2352,15 @@ const file_actors_feature_albums_albums_proto_rawDesc = "" +
 	"\n" +
 	"\x06LAPSED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"UNANSWERED\x10\x04:\x88\x01\x9a\xb5\x18\x83\x01\b\xda\x03\x1a?to process your photo removal requests and tell you the outcome*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x83\v\n" +
-	"\x06Albums\x12^\n" +
-	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12^\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12]\n" +
+	"UNANSWERED\x10\x04:\x88\x01\x9a\xb5\x18\x83\x01\b\xda\x03\x1a?to process your photo removal requests and tell you the outcome*#conversations/<id>/removal_requests0\x01@\x01J\x03\x01\x06\x03R\x03seqR\x02idR\x04userX\x022\x8f\v\n" +
+	"\x06Albums\x12a\n" +
+	"\x06Create\x12\x1b.kith.v1.CreateAlbumRequest\x1a\x1c.kith.v1.CreateAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12a\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeAlbumRequest\x1a\x1c.kith.v1.ChangeAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12]\n" +
 	"\x04List\x12\x1a.kith.v1.ListAlbumsRequest\x1a\x1b.kith.v1.ListAlbumsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12X\n" +
 	"\x03Get\x12\x18.kith.v1.GetAlbumRequest\x1a\x19.kith.v1.GetAlbumResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12^\n" +
-	"\x05Items\x12\x1a.kith.v1.AlbumItemsRequest\x1a\x1b.kith.v1.AlbumItemsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12Y\n" +
-	"\x03Add\x12\x1a.kith.v1.AddToAlbumRequest\x1a\x1b.kith.v1.AddToAlbumResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
-	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12h\n" +
+	"\x05Items\x12\x1a.kith.v1.AlbumItemsRequest\x1a\x1b.kith.v1.AlbumItemsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12\\\n" +
+	"\x03Add\x12\x1a.kith.v1.AddToAlbumRequest\x1a\x1b.kith.v1.AddToAlbumResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12l\n" +
+	"\aCaption\x12 .kith.v1.CaptionAlbumItemRequest\x1a!.kith.v1.CaptionAlbumItemResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12h\n" +
 	"\x06Remove\x12\x1f.kith.v1.RemoveAlbumItemRequest\x1a .kith.v1.RemoveAlbumItemResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
 	"\x0eRequestRemoval\x12\x1e.kith.v1.RequestRemovalRequest\x1a\x1f.kith.v1.RequestRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
 	"\x0eDeclineRemoval\x12\x1e.kith.v1.DeclineRemovalRequest\x1a\x1f.kith.v1.DeclineRemovalResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12k\n" +

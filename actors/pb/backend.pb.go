@@ -548,6 +548,7 @@ func (x *ActAsUserRequest) GetMethod() string {
 type ActAsUserResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Required      *ErrorInfo             `protobuf:"bytes,2,opt,name=required,proto3" json:"required,omitempty"` // The user's first unmet requirement. Absent if the user can use the server.
+	Limited       bool                   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"` // Whether the user has an active LIMITED sanction.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -587,6 +588,13 @@ func (x *ActAsUserResponse) GetRequired() *ErrorInfo {
 		return x.Required
 	}
 	return nil
+}
+
+func (x *ActAsUserResponse) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
 }
 
 type CreateKeyRequest struct {
@@ -981,9 +989,10 @@ const file_actors_feature_backend_backend_proto_rawDesc = "" +
 	"\x11UserTokenResponse\x12!\n" +
 	"\faccess_token\x18\x01 \x01(\tR\vaccessToken\"*\n" +
 	"\x10ActAsUserRequest\x12\x16\n" +
-	"\x06method\x18\x01 \x01(\tR\x06method\"I\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\"c\n" +
 	"\x11ActAsUserResponse\x12.\n" +
-	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x01\x10\x02\"R\n" +
+	"\brequired\x18\x02 \x01(\v2\x12.kith.v1.ErrorInfoR\brequired\x12\x18\n" +
+	"\alimited\x18# \x01(\bR\alimitedJ\x04\b\x01\x10\x02\"R\n" +
 	"\x10CreateKeyRequest\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.kith.v1.ServerKeyR\x03key\x12\x18\n" +
 	"\aseconds\x18\x02 \x01(\rR\aseconds\"\x13\n" +

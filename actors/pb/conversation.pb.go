@@ -1272,6 +1272,7 @@ type Conversation struct {
 	MentionedAllAt  int64    `protobuf:"varint,37,opt,name=mentioned_all_at,json=mentionedAllAt,proto3" json:"mentioned_all_at,omitempty"`    // When all members of a large group were last mentioned, in Unix milliseconds.
 	Encrypted       bool     `protobuf:"varint,38,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                      // Whether messages are end-to-end encrypted. It never changes.
 	Roster          uint32   `protobuf:"varint,39,opt,name=roster,proto3" json:"roster,omitempty"`                                            // In an encrypted conversation, the version of its members and their addresses.
+	DelistedBy      []uint64 `protobuf:"varint,46,rep,packed,name=delisted_by,json=delistedBy,proto3" json:"delisted_by,omitempty"`           // The cases whose DELISTED sanctions are active.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1598,6 +1599,13 @@ func (x *Conversation) GetRoster() uint32 {
 		return x.Roster
 	}
 	return 0
+}
+
+func (x *Conversation) GetDelistedBy() []uint64 {
+	if x != nil {
+		return x.DelistedBy
+	}
+	return nil
 }
 
 // Permissions sets the minimum rank for each action. ROLE_UNSPECIFIED keeps the current value in an
@@ -2025,7 +2033,7 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\fMemberNumber\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
 	"\vuser_number\x18\x02 \x01(\x04R\n" +
-	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xa3\r\n" +
+	"userNumber:]\x9a\xb5\x18Y\b\x11\x1a-to identify the author of a message or action*\x1dconversations/<id>/membership0\x01@\x01J\x01\x02X\x01\"\xca\r\n" +
 	"\fConversation\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x18\n" +
 	"\amembers\x18\x02 \x01(\rR\amembers\x12\x1f\n" +
@@ -2079,7 +2087,9 @@ const file_actors_conversation_conversation_proto_rawDesc = "" +
 	"\x0ehidden_through\x18$ \x01(\x04R\rhiddenThrough\x12(\n" +
 	"\x10mentioned_all_at\x18% \x01(\x03R\x0ementionedAllAt\x12\x1c\n" +
 	"\tencrypted\x18& \x01(\bR\tencrypted\x12\x1c\n" +
-	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\"v\n" +
+	"\x06roster\x18' \x01(\rB\x04\xb0\xb5\x18\x01R\x06roster\x12%\n" +
+	"\vdelisted_by\x18. \x03(\x04B\x04\xb0\xb5\x18\x01R\n" +
+	"delistedBy\"v\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +

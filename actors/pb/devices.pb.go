@@ -36,7 +36,7 @@ const (
 	Requirement_HAVE_GUARDIAN Requirement = 4
 	// The account is scheduled for deletion. Accounts.CancelDelete restores it.
 	Requirement_KEEP_ACCOUNT Requirement = 5
-	// The user is suspended. Only the operator or the app's backend can lift the suspension.
+	// The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it.
 	Requirement_BE_REINSTATED Requirement = 6
 	// The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
 	// freeze expires.
@@ -322,6 +322,7 @@ type ConnectDeviceResponse struct {
 	UserCreated   bool                   `protobuf:"varint,1,opt,name=user_created,json=userCreated,proto3" json:"user_created,omitempty"`
 	DeviceAdded   bool                   `protobuf:"varint,2,opt,name=device_added,json=deviceAdded,proto3" json:"device_added,omitempty"`
 	Required      *ErrorInfo             `protobuf:"bytes,4,opt,name=required,proto3" json:"required,omitempty"` // The user's first unmet requirement. Absent if the user can use the server.
+	Limited       bool                   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"` // Whether the user has an active LIMITED sanction.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +376,13 @@ func (x *ConnectDeviceResponse) GetRequired() *ErrorInfo {
 		return x.Required
 	}
 	return nil
+}
+
+func (x *ConnectDeviceResponse) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
 }
 
 type ListDevicesRequest struct {
@@ -1319,11 +1327,12 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\town_token\x18\b \x01(\bR\bownToken\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\x93\x01\n" +
+	" \x01(\tR\acarrier\"\xad\x01\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
 	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12.\n" +
-	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequiredJ\x04\b\x03\x10\x04\"\x14\n" +
+	"\brequired\x18\x04 \x01(\v2\x12.kith.v1.ErrorInfoR\brequired\x12\x18\n" +
+	"\alimited\x18# \x01(\bR\alimitedJ\x04\b\x03\x10\x04\"\x14\n" +
 	"\x12ListDevicesRequest\"D\n" +
 	"\x13ListDevicesResponse\x12-\n" +
 	"\adevices\x18\x01 \x03(\v2\x13.kith.v1.DeviceItemR\adevices\"\x82\x02\n" +

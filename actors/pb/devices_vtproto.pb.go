@@ -94,6 +94,7 @@ func (m *ConnectDeviceResponse) CloneVT() *ConnectDeviceResponse {
 	r.UserCreated = m.UserCreated
 	r.DeviceAdded = m.DeviceAdded
 	r.Required = m.Required.CloneVT()
+	r.Limited = m.Limited
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -647,6 +648,18 @@ func (m *ConnectDeviceResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Limited {
+		i--
+		if m.Limited {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x98
 	}
 	if m.Required != nil {
 		size, err := m.Required.MarshalToSizedBufferVT(dAtA[:i])
@@ -1605,6 +1618,9 @@ func (m *ConnectDeviceResponse) SizeVT() (n int) {
 	if m.Required != nil {
 		l = m.Required.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Limited {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2617,6 +2633,26 @@ func (m *ConnectDeviceResponse) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 35:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Limited", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Limited = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

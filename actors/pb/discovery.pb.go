@@ -2123,13 +2123,13 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\tDismissal\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at:n\x9a\xb5\x18j\b\xcb\x03\x1a6to stop recommending things you’re not interested in*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x8c\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at:n\x9a\xb5\x18j\b\xcb\x03\x1a6to stop recommending things you’re not interested in*\x0fposts/dismissed0\x01@\x01J\x02\x06\x06R\fconversationR\x04postX\x012\x8f\n" +
 	"\n" +
 	"\tDiscovery\x12O\n" +
 	"\x04Find\x12\x18.kith.v1.DiscoverRequest\x1a\x19.kith.v1.DiscoverResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12V\n" +
 	"\tRecommend\x12\x19.kith.v1.RecommendRequest\x1a\x1a.kith.v1.RecommendResponse\"\x12\x8a\xb5\x18\x0e\b\x010\x01@\x01x\x01\x88\x01\x01\xb0\x01\x01\x12_\n" +
-	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12W\n" +
-	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\r\x8a\xb5\x18\t\b\x010\x01@\x01\x88\x01\x01\x12U\n" +
+	"\aDismiss\x12\".kith.v1.DismissRecommendedRequest\x1a#.kith.v1.DismissRecommendedResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12Z\n" +
+	"\aSetPage\x12\x1d.kith.v1.SetListedPageRequest\x1a\x1e.kith.v1.SetListedPageResponse\"\x10\x8a\xb5\x18\f\b\x010\x01@\x01\x88\x01\x01\x98\x02\x01\x12U\n" +
 	"\aGetPage\x12\x1d.kith.v1.GetListedPageRequest\x1a\x1e.kith.v1.GetListedPageResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12V\n" +
 	"\aCollect\x12!.kith.v1.CollectDiscoveredRequest\x1a\x19.kith.v1.DiscoverResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12R\n" +
 	"\x04Pick\x12\x1f.kith.v1.PickRecommendedRequest\x1a\x1a.kith.v1.RecommendResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12d\n" +

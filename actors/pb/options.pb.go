@@ -197,6 +197,58 @@ func (Erase) EnumDescriptor() ([]byte, []int) {
 	return file_actors_pb_options_proto_rawDescGZIP(), []int{2}
 }
 
+// Limited restricts a command for users with a LIMITED sanction, who then get `account_limited`.
+type Op_Limited int32
+
+const (
+	Op_LIMITED_UNSPECIFIED Op_Limited = 0
+	Op_DENY                Op_Limited = 1 // They cannot call it. Use this for requests, invitations and other ways to meet strangers.
+	// They can call it only in a private conversation, and not toward a stranger. Use this for commands
+	// whose effect the other members see.
+	Op_PRIVATE_ONLY Op_Limited = 2
+)
+
+// Enum value maps for Op_Limited.
+var (
+	Op_Limited_name = map[int32]string{
+		0: "LIMITED_UNSPECIFIED",
+		1: "DENY",
+		2: "PRIVATE_ONLY",
+	}
+	Op_Limited_value = map[string]int32{
+		"LIMITED_UNSPECIFIED": 0,
+		"DENY":                1,
+		"PRIVATE_ONLY":        2,
+	}
+)
+
+func (x Op_Limited) Enum() *Op_Limited {
+	p := new(Op_Limited)
+	*p = x
+	return p
+}
+
+func (x Op_Limited) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Op_Limited) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_pb_options_proto_enumTypes[3].Descriptor()
+}
+
+func (Op_Limited) Type() protoreflect.EnumType {
+	return &file_actors_pb_options_proto_enumTypes[3]
+}
+
+func (x Op_Limited) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Op_Limited.Descriptor instead.
+func (Op_Limited) EnumDescriptor() ([]byte, []int) {
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
+}
+
 // A Scope is a permission of a server key.
 type Op_Scope int32
 
@@ -243,11 +295,11 @@ func (x Op_Scope) String() string {
 }
 
 func (Op_Scope) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[3].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
 }
 
 func (Op_Scope) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[3]
+	return &file_actors_pb_options_proto_enumTypes[4]
 }
 
 func (x Op_Scope) Number() protoreflect.EnumNumber {
@@ -256,7 +308,7 @@ func (x Op_Scope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Op_Scope.Descriptor instead.
 func (Op_Scope) EnumDescriptor() ([]byte, []int) {
-	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_pb_options_proto_rawDescGZIP(), []int{0, 1}
 }
 
 type TextField_Use int32
@@ -312,11 +364,11 @@ func (x TextField_Use) String() string {
 }
 
 func (TextField_Use) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[4].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
 }
 
 func (TextField_Use) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[4]
+	return &file_actors_pb_options_proto_enumTypes[5]
 }
 
 func (x TextField_Use) Number() protoreflect.EnumNumber {
@@ -386,11 +438,11 @@ func (x Table_Part) String() string {
 }
 
 func (Table_Part) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[5].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
 }
 
 func (Table_Part) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[5]
+	return &file_actors_pb_options_proto_enumTypes[6]
 }
 
 func (x Table_Part) Number() protoreflect.EnumNumber {
@@ -441,11 +493,11 @@ func (x Table_Retention) String() string {
 }
 
 func (Table_Retention) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_pb_options_proto_enumTypes[6].Descriptor()
+	return file_actors_pb_options_proto_enumTypes[7].Descriptor()
 }
 
 func (Table_Retention) Type() protoreflect.EnumType {
-	return &file_actors_pb_options_proto_enumTypes[6]
+	return &file_actors_pb_options_proto_enumTypes[7]
 }
 
 func (x Table_Retention) Number() protoreflect.EnumNumber {
@@ -525,7 +577,8 @@ type Op struct {
 	// The target is a CONVERSATION whose number is derived from the caller's user ID and the service's name,
 	// so each user has one per service. It may not exist yet, or may be left over from an erased account
 	// with the same ID.
-	PerUser       bool `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
+	PerUser       bool       `protobuf:"varint,23,opt,name=per_user,json=perUser,proto3" json:"per_user,omitempty"`
+	Limited       Op_Limited `protobuf:"varint,35,opt,name=limited,proto3,enum=kith.v1.Op_Limited" json:"limited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -719,6 +772,13 @@ func (x *Op) GetPerUser() bool {
 		return x.PerUser
 	}
 	return false
+}
+
+func (x *Op) GetLimited() Op_Limited {
+	if x != nil {
+		return x.Limited
+	}
+	return Op_LIMITED_UNSPECIFIED
 }
 
 type EventType struct {
@@ -1196,7 +1256,7 @@ var File_actors_pb_options_proto protoreflect.FileDescriptor
 
 const file_actors_pb_options_proto_rawDesc = "" +
 	"\n" +
-	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xf8\x05\n" +
+	"\x17actors/pb/options.proto\x12\akith.v1\x1a google/protobuf/descriptor.proto\"\xe7\x06\n" +
 	"\x02Op\x12\x1d\n" +
 	"\x02on\x18\x01 \x01(\x0e2\r.kith.v1.KindR\x02on\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
@@ -1221,7 +1281,12 @@ const file_actors_pb_options_proto_rawDesc = "" +
 	"\x06yields\x18\x14 \x01(\bR\x06yields\x12\x1a\n" +
 	"\bsearches\x18\x15 \x01(\bR\bsearches\x12*\n" +
 	"\x11extra_round_trips\x18\x16 \x01(\bR\x0fextraRoundTrips\x12\x19\n" +
-	"\bper_user\x18\x17 \x01(\bR\aperUser\"e\n" +
+	"\bper_user\x18\x17 \x01(\bR\aperUser\x12-\n" +
+	"\alimited\x18# \x01(\x0e2\x13.kith.v1.Op.LimitedR\alimited\">\n" +
+	"\aLimited\x12\x17\n" +
+	"\x13LIMITED_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04DENY\x10\x01\x12\x10\n" +
+	"\fPRIVATE_ONLY\x10\x02\"e\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04READ\x10\x01\x12\t\n" +
@@ -1337,55 +1402,57 @@ func file_actors_pb_options_proto_rawDescGZIP() []byte {
 	return file_actors_pb_options_proto_rawDescData
 }
 
-var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_actors_pb_options_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
 var file_actors_pb_options_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_actors_pb_options_proto_goTypes = []any{
 	(Kind)(0),                             // 0: kith.v1.Kind
 	(Class)(0),                            // 1: kith.v1.Class
 	(Erase)(0),                            // 2: kith.v1.Erase
-	(Op_Scope)(0),                         // 3: kith.v1.Op.Scope
-	(TextField_Use)(0),                    // 4: kith.v1.TextField.Use
-	(Table_Part)(0),                       // 5: kith.v1.Table.Part
-	(Table_Retention)(0),                  // 6: kith.v1.Table.Retention
-	(*Op)(nil),                            // 7: kith.v1.Op
-	(*EventType)(nil),                     // 8: kith.v1.EventType
-	(*TextField)(nil),                     // 9: kith.v1.TextField
-	(*Table)(nil),                         // 10: kith.v1.Table
-	(*Label)(nil),                         // 11: kith.v1.Label
-	(*descriptorpb.FileOptions)(nil),      // 12: google.protobuf.FileOptions
-	(*descriptorpb.MethodOptions)(nil),    // 13: google.protobuf.MethodOptions
-	(*descriptorpb.MessageOptions)(nil),   // 14: google.protobuf.MessageOptions
-	(*descriptorpb.FieldOptions)(nil),     // 15: google.protobuf.FieldOptions
-	(*descriptorpb.EnumValueOptions)(nil), // 16: google.protobuf.EnumValueOptions
+	(Op_Limited)(0),                       // 3: kith.v1.Op.Limited
+	(Op_Scope)(0),                         // 4: kith.v1.Op.Scope
+	(TextField_Use)(0),                    // 5: kith.v1.TextField.Use
+	(Table_Part)(0),                       // 6: kith.v1.Table.Part
+	(Table_Retention)(0),                  // 7: kith.v1.Table.Retention
+	(*Op)(nil),                            // 8: kith.v1.Op
+	(*EventType)(nil),                     // 9: kith.v1.EventType
+	(*TextField)(nil),                     // 10: kith.v1.TextField
+	(*Table)(nil),                         // 11: kith.v1.Table
+	(*Label)(nil),                         // 12: kith.v1.Label
+	(*descriptorpb.FileOptions)(nil),      // 13: google.protobuf.FileOptions
+	(*descriptorpb.MethodOptions)(nil),    // 14: google.protobuf.MethodOptions
+	(*descriptorpb.MessageOptions)(nil),   // 15: google.protobuf.MessageOptions
+	(*descriptorpb.FieldOptions)(nil),     // 16: google.protobuf.FieldOptions
+	(*descriptorpb.EnumValueOptions)(nil), // 17: google.protobuf.EnumValueOptions
 }
 var file_actors_pb_options_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Op.on:type_name -> kith.v1.Kind
-	3,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
-	3,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
-	1,  // 3: kith.v1.EventType.class:type_name -> kith.v1.Class
-	5,  // 4: kith.v1.Table.key:type_name -> kith.v1.Table.Part
-	6,  // 5: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
-	2,  // 6: kith.v1.Table.erase:type_name -> kith.v1.Erase
-	12, // 7: kith.v1.hot:extendee -> google.protobuf.FileOptions
-	12, // 8: kith.v1.label:extendee -> google.protobuf.FileOptions
-	13, // 9: kith.v1.op:extendee -> google.protobuf.MethodOptions
-	14, // 10: kith.v1.event:extendee -> google.protobuf.MessageOptions
-	14, // 11: kith.v1.table:extendee -> google.protobuf.MessageOptions
-	15, // 12: kith.v1.joined:extendee -> google.protobuf.FieldOptions
-	15, // 13: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
-	15, // 14: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
-	15, // 15: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
-	16, // 16: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
-	11, // 17: kith.v1.label:type_name -> kith.v1.Label
-	7,  // 18: kith.v1.op:type_name -> kith.v1.Op
-	8,  // 19: kith.v1.event:type_name -> kith.v1.EventType
-	10, // 20: kith.v1.table:type_name -> kith.v1.Table
-	4,  // 21: kith.v1.user_text:type_name -> kith.v1.TextField.Use
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	17, // [17:22] is the sub-list for extension type_name
-	7,  // [7:17] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	4,  // 1: kith.v1.Op.as_tenant:type_name -> kith.v1.Op.Scope
+	4,  // 2: kith.v1.Op.as_user:type_name -> kith.v1.Op.Scope
+	3,  // 3: kith.v1.Op.limited:type_name -> kith.v1.Op.Limited
+	1,  // 4: kith.v1.EventType.class:type_name -> kith.v1.Class
+	6,  // 5: kith.v1.Table.key:type_name -> kith.v1.Table.Part
+	7,  // 6: kith.v1.Table.retention:type_name -> kith.v1.Table.Retention
+	2,  // 7: kith.v1.Table.erase:type_name -> kith.v1.Erase
+	13, // 8: kith.v1.hot:extendee -> google.protobuf.FileOptions
+	13, // 9: kith.v1.label:extendee -> google.protobuf.FileOptions
+	14, // 10: kith.v1.op:extendee -> google.protobuf.MethodOptions
+	15, // 11: kith.v1.event:extendee -> google.protobuf.MessageOptions
+	15, // 12: kith.v1.table:extendee -> google.protobuf.MessageOptions
+	16, // 13: kith.v1.joined:extendee -> google.protobuf.FieldOptions
+	16, // 14: kith.v1.wrote:extendee -> google.protobuf.FieldOptions
+	16, // 15: kith.v1.withheld:extendee -> google.protobuf.FieldOptions
+	16, // 16: kith.v1.user_text:extendee -> google.protobuf.FieldOptions
+	17, // 17: kith.v1.ends:extendee -> google.protobuf.EnumValueOptions
+	12, // 18: kith.v1.label:type_name -> kith.v1.Label
+	8,  // 19: kith.v1.op:type_name -> kith.v1.Op
+	9,  // 20: kith.v1.event:type_name -> kith.v1.EventType
+	11, // 21: kith.v1.table:type_name -> kith.v1.Table
+	5,  // 22: kith.v1.user_text:type_name -> kith.v1.TextField.Use
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	18, // [18:23] is the sub-list for extension type_name
+	8,  // [8:18] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_actors_pb_options_proto_init() }
@@ -1398,7 +1465,7 @@ func file_actors_pb_options_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_pb_options_proto_rawDesc), len(file_actors_pb_options_proto_rawDesc)),
-			NumEnums:      7,
+			NumEnums:      8,
 			NumMessages:   5,
 			NumExtensions: 10,
 			NumServices:   0,

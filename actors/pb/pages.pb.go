@@ -2305,12 +2305,12 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\fFollowCounts\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xc5\r\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xc8\r\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
-	"\x03Get\x12\x17.kith.v1.GetPageRequest\x1a\x18.kith.v1.GetPageResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12N\n" +
-	"\x06Follow\x12\x16.kith.v1.FollowRequest\x1a\x17.kith.v1.FollowResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x12V\n" +
+	"\x03Get\x12\x17.kith.v1.GetPageRequest\x1a\x18.kith.v1.GetPageResponse\"\x16\x8a\xb5\x18\x0f\b\x02\x12\auser_id@\x01X\x01\x90\x02\x01\x12Q\n" +
+	"\x06Follow\x12\x16.kith.v1.FollowRequest\x1a\x17.kith.v1.FollowResponse\"\x16\x8a\xb5\x18\x12\b\x02\x12\auser_id@\x01X\x01\x98\x02\x01\x12V\n" +
 	"\bUnfollow\x12\x18.kith.v1.UnfollowRequest\x1a\x19.kith.v1.UnfollowResponse\"\x15\x8a\xb5\x18\x11\b\x02\x12\auser_id0\x01@\x01X\x01\x12b\n" +
 	"\bRequests\x12\".kith.v1.ListFollowRequestsRequest\x1a#.kith.v1.ListFollowRequestsResponse\"\r\x8a\xb5\x18\x06\b\x02@\x01X\x01\x90\x02\x01\x12U\n" +
 	"\x06Accept\x12\x1e.kith.v1.AcceptFollowerRequest\x1a\x1f.kith.v1.AcceptFollowerResponse\"\n" +

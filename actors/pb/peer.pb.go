@@ -90,6 +90,7 @@ type PeerCall struct {
 	Device        string                 `protobuf:"bytes,5,opt,name=device,proto3" json:"device,omitempty"`
 	RequestId     string                 `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Request       []byte                 `protobuf:"bytes,7,opt,name=request,proto3" json:"request,omitempty"`
+	Limited       bool                   `protobuf:"varint,8,opt,name=limited,proto3" json:"limited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +172,13 @@ func (x *PeerCall) GetRequest() []byte {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *PeerCall) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
 }
 
 // PeerAsks is a batch of queries for one store. See actors/entity/ask_batch.go.
@@ -960,7 +968,7 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\aPeerRef\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12!\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\r.kith.v1.KindR\x04kind\x12\x0e\n" +
-	"\x02id\x18\x03 \x01(\x06R\x02id\"\xca\x01\n" +
+	"\x02id\x18\x03 \x01(\x06R\x02id\"\xe4\x01\n" +
 	"\bPeerCall\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12 \n" +
 	"\x02to\x18\x02 \x01(\v2\x10.kith.v1.PeerRefR\x02to\x12\x12\n" +
@@ -970,7 +978,8 @@ const file_actors_pb_peer_proto_rawDesc = "" +
 	"\x06device\x18\x05 \x01(\tR\x06device\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tR\trequestId\x12\x18\n" +
-	"\arequest\x18\a \x01(\fR\arequest\"o\n" +
+	"\arequest\x18\a \x01(\fR\arequest\x12\x18\n" +
+	"\alimited\x18\b \x01(\bR\alimited\"o\n" +
 	"\bPeerAsks\x12$\n" +
 	"\x04asks\x18\x01 \x03(\v2\x10.kith.v1.PeerAskR\x04asks\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\rR\x06budget\x12%\n" +

@@ -873,6 +873,7 @@ type PersonStatusResponse struct {
 	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                // True if the user is a minor whom the caller may message.
 	ReclaimedAt   int64                  `protobuf:"varint,5,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"` // When the user last recovered their account, in Unix milliseconds.
 	ReclaimedBy   string                 `protobuf:"bytes,6,opt,name=reclaimed_by,json=reclaimedBy,proto3" json:"reclaimed_by,omitempty"`  // The device that recovered the account.
+	Limited       bool                   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"`                           // Whether the user has an active LIMITED sanction.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -947,6 +948,13 @@ func (x *PersonStatusResponse) GetReclaimedBy() string {
 		return x.ReclaimedBy
 	}
 	return ""
+}
+
+func (x *PersonStatusResponse) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
 }
 
 type QuotaUsedRequest struct {
@@ -1244,14 +1252,15 @@ const file_actors_feature_people_people_proto_rawDesc = "" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"H\n" +
 	"\x13PersonStatusRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
-	"\atowards\x18\x02 \x01(\tR\atowards\"\xbe\x01\n" +
+	"\atowards\x18\x02 \x01(\tR\atowards\"\xd8\x01\n" +
 	"\x14PersonStatusResponse\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\bR\x06blocks\x12\x1c\n" +
 	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x14\n" +
 	"\x05minor\x18\x03 \x01(\bR\x05minor\x12\x14\n" +
 	"\x05knows\x18\x04 \x01(\bR\x05knows\x12!\n" +
 	"\freclaimed_at\x18\x05 \x01(\x03R\vreclaimedAt\x12!\n" +
-	"\freclaimed_by\x18\x06 \x01(\tR\vreclaimedBy\"&\n" +
+	"\freclaimed_by\x18\x06 \x01(\tR\vreclaimedBy\x12\x18\n" +
+	"\alimited\x18# \x01(\bR\alimited\"&\n" +
 	"\x10QuotaUsedRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"6\n" +
 	"\x11QuotaUsedResponse\x12!\n" +

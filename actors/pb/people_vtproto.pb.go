@@ -283,6 +283,7 @@ func (m *PersonStatusResponse) CloneVT() *PersonStatusResponse {
 	r.Knows = m.Knows
 	r.ReclaimedAt = m.ReclaimedAt
 	r.ReclaimedBy = m.ReclaimedBy
+	r.Limited = m.Limited
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -1157,6 +1158,18 @@ func (m *PersonStatusResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Limited {
+		i--
+		if m.Limited {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x98
+	}
 	if len(m.ReclaimedBy) > 0 {
 		i -= len(m.ReclaimedBy)
 		copy(dAtA[i:], m.ReclaimedBy)
@@ -1715,6 +1728,9 @@ func (m *PersonStatusResponse) SizeVT() (n int) {
 	l = len(m.ReclaimedBy)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Limited {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3707,6 +3723,26 @@ func (m *PersonStatusResponse) UnmarshalVT(dAtA []byte) error {
 			}
 			m.ReclaimedBy = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 35:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Limited", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Limited = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1349,9 +1349,9 @@ const file_actors_feature_polls_polls_proto_rawDesc = "" +
 	"\x06result\x18\x01 \x01(\v2\x13.kith.v1.PollResultR\x06result\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq:&\x9a\xb5\x18\"\b\x91\x01\x1a\x14to show poll results0\x03@\x01J\x01\x01X\x02\"\x80\x01\n" +
 	"\bPollVote\x12\x18\n" +
-	"\aoptions\x18\x01 \x03(\rR\aoptions:Z\x9a\xb5\x18V\b\x92\x01\x1a-to count your vote once and let you change it*\x18conversations/<id>/polls0\x03@\x01J\x02\x01\x02X\x022\xa8\x04\n" +
-	"\x05Polls\x12\\\n" +
-	"\x06Create\x12\x1a.kith.v1.CreatePollRequest\x1a\x1b.kith.v1.CreatePollResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12V\n" +
+	"\aoptions\x18\x01 \x03(\rR\aoptions:Z\x9a\xb5\x18V\b\x92\x01\x1a-to count your vote once and let you change it*\x18conversations/<id>/polls0\x03@\x01J\x02\x01\x02X\x022\xab\x04\n" +
+	"\x05Polls\x12_\n" +
+	"\x06Create\x12\x1a.kith.v1.CreatePollRequest\x1a\x1b.kith.v1.CreatePollResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12V\n" +
 	"\x04Vote\x12\x18.kith.v1.PollVoteRequest\x1a\x19.kith.v1.PollVoteResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Y\n" +
 	"\x05Close\x12\x19.kith.v1.ClosePollRequest\x1a\x1a.kith.v1.ClosePollResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12P\n" +
 	"\aTimeOut\x12\x1b.kith.v1.PollTimeOutRequest\x1a\x1c.kith.v1.PollTimeOutResponse\"\n" +

@@ -471,10 +471,10 @@ const file_actors_feature_previews_previews_proto_rawDesc = "" +
 	"\aenabled\x18\x02 \x01(\bR\aenabled\"\x1c\n" +
 	"\x1aSetPreviewsEnabledResponse\"\x7f\n" +
 	"\rPreviewOptOut\x12!\n" +
-	"\fpreviews_off\x18\x01 \x01(\bR\vpreviewsOff:K\x9a\xb5\x18G\b\x90\x06\x1a-to remember that you turned off link previews*\rlink_previews0\x01@\x01X\x012\xf4\x02\n" +
+	"\fpreviews_off\x18\x01 \x01(\bR\vpreviewsOff:K\x9a\xb5\x18G\b\x90\x06\x1a-to remember that you turned off link previews*\rlink_previews0\x01@\x01X\x012\xf7\x02\n" +
 	"\bPreviews\x12N\n" +
-	"\x05Fetch\x12\x1c.kith.v1.FetchPreviewRequest\x1a\x1d.kith.v1.FetchPreviewResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12Y\n" +
-	"\x03Set\x12\x1a.kith.v1.SetPreviewRequest\x1a\x1b.kith.v1.SetPreviewResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
+	"\x05Fetch\x12\x1c.kith.v1.FetchPreviewRequest\x1a\x1d.kith.v1.FetchPreviewResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12\\\n" +
+	"\x03Set\x12\x1a.kith.v1.SetPreviewRequest\x1a\x1b.kith.v1.SetPreviewResponse\"\x1c\x8a\xb5\x18\x18\b\x02\x12\x0fconversation_id@\x01\x98\x02\x02\x12Z\n" +
 	"\bSettings\x12\x1f.kith.v1.PreviewSettingsRequest\x1a .kith.v1.PreviewSettingsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12a\n" +
 	"\n" +
 	"SetEnabled\x12\".kith.v1.SetPreviewsEnabledRequest\x1a#.kith.v1.SetPreviewsEnabledResponse\"\n" +

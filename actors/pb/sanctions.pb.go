@@ -21,59 +21,368 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Sanction_Kind int32
+type ListSanctionsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
 
-const (
-	Sanction_KIND_UNSPECIFIED Sanction_Kind = 0
-	Sanction_LIMITED          Sanction_Kind = 1 // The user cannot contact strangers or write in public places.
-	Sanction_SUSPENDED        Sanction_Kind = 2 // The user can only use cases, export their data and delete their account.
-	Sanction_REMOVED          Sanction_Kind = 3 // The user's content was deleted.
-	Sanction_DELISTED         Sanction_Kind = 4 // The user's tribe, channel, group or page is no longer public.
-)
+func (x *ListSanctionsRequest) Reset() {
+	*x = ListSanctionsRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
 
-// Enum value maps for Sanction_Kind.
-var (
-	Sanction_Kind_name = map[int32]string{
-		0: "KIND_UNSPECIFIED",
-		1: "LIMITED",
-		2: "SUSPENDED",
-		3: "REMOVED",
-		4: "DELISTED",
+func (x *ListSanctionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSanctionsRequest) ProtoMessage() {}
+
+func (x *ListSanctionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
 	}
-	Sanction_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED": 0,
-		"LIMITED":          1,
-		"SUSPENDED":        2,
-		"REMOVED":          3,
-		"DELISTED":         4,
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSanctionsRequest.ProtoReflect.Descriptor instead.
+func (*ListSanctionsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListSanctionsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
 	}
-)
-
-func (x Sanction_Kind) Enum() *Sanction_Kind {
-	p := new(Sanction_Kind)
-	*p = x
-	return p
+	return ""
 }
 
-func (x Sanction_Kind) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+type ListSanctionsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sanctions     []*Sanction            `protobuf:"bytes,1,rep,name=sanctions,proto3" json:"sanctions,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-func (Sanction_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_sanctions_sanctions_proto_enumTypes[0].Descriptor()
+func (x *ListSanctionsResponse) Reset() {
+	*x = ListSanctionsResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
 }
 
-func (Sanction_Kind) Type() protoreflect.EnumType {
-	return &file_actors_feature_sanctions_sanctions_proto_enumTypes[0]
+func (x *ListSanctionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
 }
 
-func (x Sanction_Kind) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
+func (*ListSanctionsResponse) ProtoMessage() {}
+
+func (x *ListSanctionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Sanction_Kind.Descriptor instead.
-func (Sanction_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{2, 0}
+// Deprecated: Use ListSanctionsResponse.ProtoReflect.Descriptor instead.
+func (*ListSanctionsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListSanctionsResponse) GetSanctions() []*Sanction {
+	if x != nil {
+		return x.Sanctions
+	}
+	return nil
+}
+
+func (x *ListSanctionsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type AppealSanctionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SanctionId    uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // Why the decision is wrong, in up to 4,096 characters.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppealSanctionRequest) Reset() {
+	*x = AppealSanctionRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealSanctionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealSanctionRequest) ProtoMessage() {}
+
+func (x *AppealSanctionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealSanctionRequest.ProtoReflect.Descriptor instead.
+func (*AppealSanctionRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AppealSanctionRequest) GetSanctionId() uint64 {
+	if x != nil {
+		return x.SanctionId
+	}
+	return 0
+}
+
+func (x *AppealSanctionRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *AppealSanctionRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+type AppealSanctionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	DueAt         int64                  `protobuf:"varint,2,opt,name=due_at,json=dueAt,proto3" json:"due_at,omitempty"` // The deadline for the decision, in Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppealSanctionResponse) Reset() {
+	*x = AppealSanctionResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealSanctionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealSanctionResponse) ProtoMessage() {}
+
+func (x *AppealSanctionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealSanctionResponse.ProtoReflect.Descriptor instead.
+func (*AppealSanctionResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AppealSanctionResponse) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *AppealSanctionResponse) GetDueAt() int64 {
+	if x != nil {
+		return x.DueAt
+	}
+	return 0
+}
+
+type SanctionHistoryRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous response. Omit it for the first page.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SanctionHistoryRequest) Reset() {
+	*x = SanctionHistoryRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SanctionHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SanctionHistoryRequest) ProtoMessage() {}
+
+func (x *SanctionHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SanctionHistoryRequest.ProtoReflect.Descriptor instead.
+func (*SanctionHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SanctionHistoryRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *SanctionHistoryRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type LiftSanctionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	SanctionId    uint64                 `protobuf:"varint,3,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"` // The reason, which is added to the case as a note for staff.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiftSanctionRequest) Reset() {
+	*x = LiftSanctionRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiftSanctionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiftSanctionRequest) ProtoMessage() {}
+
+func (x *LiftSanctionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiftSanctionRequest.ProtoReflect.Descriptor instead.
+func (*LiftSanctionRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LiftSanctionRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *LiftSanctionRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *LiftSanctionRequest) GetSanctionId() uint64 {
+	if x != nil {
+		return x.SanctionId
+	}
+	return 0
+}
+
+func (x *LiftSanctionRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+type LiftSanctionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiftSanctionResponse) Reset() {
+	*x = LiftSanctionResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiftSanctionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiftSanctionResponse) ProtoMessage() {}
+
+func (x *LiftSanctionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiftSanctionResponse.ProtoReflect.Descriptor instead.
+func (*LiftSanctionResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{6}
 }
 
 type ImposeSanctionRequest struct {
@@ -85,7 +394,7 @@ type ImposeSanctionRequest struct {
 
 func (x *ImposeSanctionRequest) Reset() {
 	*x = ImposeSanctionRequest{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +406,7 @@ func (x *ImposeSanctionRequest) String() string {
 func (*ImposeSanctionRequest) ProtoMessage() {}
 
 func (x *ImposeSanctionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[0]
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +419,7 @@ func (x *ImposeSanctionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImposeSanctionRequest.ProtoReflect.Descriptor instead.
 func (*ImposeSanctionRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ImposeSanctionRequest) GetSanction() *Sanction {
@@ -128,7 +437,7 @@ type ImposeSanctionResponse struct {
 
 func (x *ImposeSanctionResponse) Reset() {
 	*x = ImposeSanctionResponse{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +449,7 @@ func (x *ImposeSanctionResponse) String() string {
 func (*ImposeSanctionResponse) ProtoMessage() {}
 
 func (x *ImposeSanctionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[1]
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,38 +462,32 @@ func (x *ImposeSanctionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImposeSanctionResponse.ProtoReflect.Descriptor instead.
 func (*ImposeSanctionResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{8}
 }
 
-// A Sanction is a measure against a user or their content. All times are Unix milliseconds.
-type Sanction struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Kind          Sanction_Kind          `protobuf:"varint,2,opt,name=kind,proto3,enum=kith.v1.Sanction_Kind" json:"kind,omitempty"`
-	CaseId        uint64                 `protobuf:"varint,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"` // The case that led to it, or 0.
-	Statement     string                 `protobuf:"bytes,4,opt,name=statement,proto3" json:"statement,omitempty"`
-	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
-	Until         int64                  `protobuf:"varint,6,opt,name=until,proto3" json:"until,omitempty"` // Zero if it does not expire.
-	Automated     bool                   `protobuf:"varint,7,opt,name=automated,proto3" json:"automated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+type MarkSanctionLiftedRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	SanctionId      uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	DismissedCaseId uint64                 `protobuf:"varint,2,opt,name=dismissed_case_id,json=dismissedCaseId,proto3" json:"dismissed_case_id,omitempty"` // Lifts the automated sanctions of this case instead.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
-func (x *Sanction) Reset() {
-	*x = Sanction{}
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+func (x *MarkSanctionLiftedRequest) Reset() {
+	*x = MarkSanctionLiftedRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Sanction) String() string {
+func (x *MarkSanctionLiftedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Sanction) ProtoMessage() {}
+func (*MarkSanctionLiftedRequest) ProtoMessage() {}
 
-func (x *Sanction) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[2]
+func (x *MarkSanctionLiftedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -195,56 +498,841 @@ func (x *Sanction) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Sanction.ProtoReflect.Descriptor instead.
-func (*Sanction) Descriptor() ([]byte, []int) {
-	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{2}
+// Deprecated: Use MarkSanctionLiftedRequest.ProtoReflect.Descriptor instead.
+func (*MarkSanctionLiftedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *Sanction) GetId() uint64 {
+func (x *MarkSanctionLiftedRequest) GetSanctionId() uint64 {
 	if x != nil {
-		return x.Id
+		return x.SanctionId
 	}
 	return 0
 }
 
-func (x *Sanction) GetKind() Sanction_Kind {
+func (x *MarkSanctionLiftedRequest) GetDismissedCaseId() uint64 {
 	if x != nil {
-		return x.Kind
+		return x.DismissedCaseId
 	}
-	return Sanction_KIND_UNSPECIFIED
+	return 0
 }
 
-func (x *Sanction) GetCaseId() uint64 {
+type ExpireSanctionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SanctionId    uint64                 `protobuf:"varint,1,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireSanctionRequest) Reset() {
+	*x = ExpireSanctionRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireSanctionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireSanctionRequest) ProtoMessage() {}
+
+func (x *ExpireSanctionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireSanctionRequest.ProtoReflect.Descriptor instead.
+func (*ExpireSanctionRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ExpireSanctionRequest) GetSanctionId() uint64 {
+	if x != nil {
+		return x.SanctionId
+	}
+	return 0
+}
+
+type ExpireSanctionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireSanctionResponse) Reset() {
+	*x = ExpireSanctionResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireSanctionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireSanctionResponse) ProtoMessage() {}
+
+func (x *ExpireSanctionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireSanctionResponse.ProtoReflect.Descriptor instead.
+func (*ExpireSanctionResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{11}
+}
+
+type FindSanctionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	SanctionId    uint64                 `protobuf:"varint,2,opt,name=sanction_id,json=sanctionId,proto3" json:"sanction_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindSanctionRequest) Reset() {
+	*x = FindSanctionRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindSanctionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindSanctionRequest) ProtoMessage() {}
+
+func (x *FindSanctionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindSanctionRequest.ProtoReflect.Descriptor instead.
+func (*FindSanctionRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *FindSanctionRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *FindSanctionRequest) GetSanctionId() uint64 {
+	if x != nil {
+		return x.SanctionId
+	}
+	return 0
+}
+
+type UserSanctionsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserSanctionsRequest) Reset() {
+	*x = UserSanctionsRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserSanctionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserSanctionsRequest) ProtoMessage() {}
+
+func (x *UserSanctionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserSanctionsRequest.ProtoReflect.Descriptor instead.
+func (*UserSanctionsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *UserSanctionsRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *UserSanctionsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type AppealedCaseRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Reviewer      uint64                 `protobuf:"fixed64,2,opt,name=reviewer,proto3" json:"reviewer,omitempty"` // Sanction.reviewer.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppealedCaseRequest) Reset() {
+	*x = AppealedCaseRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealedCaseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealedCaseRequest) ProtoMessage() {}
+
+func (x *AppealedCaseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealedCaseRequest.ProtoReflect.Descriptor instead.
+func (*AppealedCaseRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *AppealedCaseRequest) GetCaseId() uint64 {
 	if x != nil {
 		return x.CaseId
 	}
 	return 0
 }
 
-func (x *Sanction) GetStatement() string {
+func (x *AppealedCaseRequest) GetReviewer() uint64 {
 	if x != nil {
-		return x.Statement
+		return x.Reviewer
+	}
+	return 0
+}
+
+type AppealedCaseResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FirstReviewer string                 `protobuf:"bytes,1,opt,name=first_reviewer,json=firstReviewer,proto3" json:"first_reviewer,omitempty"`
+	Evidence      []*CaseEntry           `protobuf:"bytes,2,rep,name=evidence,proto3" json:"evidence,omitempty"`
+	ForStaff      bool                   `protobuf:"varint,3,opt,name=for_staff,json=forStaff,proto3" json:"for_staff,omitempty"` // Whether the case has reached a staff queue.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppealedCaseResponse) Reset() {
+	*x = AppealedCaseResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealedCaseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealedCaseResponse) ProtoMessage() {}
+
+func (x *AppealedCaseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealedCaseResponse.ProtoReflect.Descriptor instead.
+func (*AppealedCaseResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *AppealedCaseResponse) GetFirstReviewer() string {
+	if x != nil {
+		return x.FirstReviewer
 	}
 	return ""
 }
 
-func (x *Sanction) GetAt() int64 {
+func (x *AppealedCaseResponse) GetEvidence() []*CaseEntry {
 	if x != nil {
-		return x.At
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *AppealedCaseResponse) GetForStaff() bool {
+	if x != nil {
+		return x.ForStaff
+	}
+	return false
+}
+
+type AppealReviewersRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	Reviewer       uint64                 `protobuf:"fixed64,2,opt,name=reviewer,proto3" json:"reviewer,omitempty"` // Sanction.reviewer.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AppealReviewersRequest) Reset() {
+	*x = AppealReviewersRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealReviewersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealReviewersRequest) ProtoMessage() {}
+
+func (x *AppealReviewersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealReviewersRequest.ProtoReflect.Descriptor instead.
+func (*AppealReviewersRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *AppealReviewersRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *Sanction) GetUntil() int64 {
+func (x *AppealReviewersRequest) GetReviewer() uint64 {
 	if x != nil {
-		return x.Until
+		return x.Reviewer
 	}
 	return 0
 }
 
-func (x *Sanction) GetAutomated() bool {
+type AppealReviewersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FirstReviewer string                 `protobuf:"bytes,1,opt,name=first_reviewer,json=firstReviewer,proto3" json:"first_reviewer,omitempty"` // Empty if they are no longer a moderator.
+	HasOther      bool                   `protobuf:"varint,2,opt,name=has_other,json=hasOther,proto3" json:"has_other,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppealReviewersResponse) Reset() {
+	*x = AppealReviewersResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppealReviewersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppealReviewersResponse) ProtoMessage() {}
+
+func (x *AppealReviewersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[17]
 	if x != nil {
-		return x.Automated
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppealReviewersResponse.ProtoReflect.Descriptor instead.
+func (*AppealReviewersResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *AppealReviewersResponse) GetFirstReviewer() string {
+	if x != nil {
+		return x.FirstReviewer
+	}
+	return ""
+}
+
+func (x *AppealReviewersResponse) GetHasOther() bool {
+	if x != nil {
+		return x.HasOther
+	}
+	return false
+}
+
+type CloseAppealRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseAppealRequest) Reset() {
+	*x = CloseAppealRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseAppealRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseAppealRequest) ProtoMessage() {}
+
+func (x *CloseAppealRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseAppealRequest.ProtoReflect.Descriptor instead.
+func (*CloseAppealRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{18}
+}
+
+type CloseAppealResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseAppealResponse) Reset() {
+	*x = CloseAppealResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseAppealResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseAppealResponse) ProtoMessage() {}
+
+func (x *CloseAppealResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseAppealResponse.ProtoReflect.Descriptor instead.
+func (*CloseAppealResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{19}
+}
+
+type SetDelistedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Delisted      bool                   `protobuf:"varint,2,opt,name=delisted,proto3" json:"delisted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDelistedRequest) Reset() {
+	*x = SetDelistedRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDelistedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDelistedRequest) ProtoMessage() {}
+
+func (x *SetDelistedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDelistedRequest.ProtoReflect.Descriptor instead.
+func (*SetDelistedRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SetDelistedRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *SetDelistedRequest) GetDelisted() bool {
+	if x != nil {
+		return x.Delisted
+	}
+	return false
+}
+
+type SetDelistedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDelistedResponse) Reset() {
+	*x = SetDelistedResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDelistedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDelistedResponse) ProtoMessage() {}
+
+func (x *SetDelistedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDelistedResponse.ProtoReflect.Descriptor instead.
+func (*SetDelistedResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{21}
+}
+
+type CheckPrivateRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CheckPrivateRequest) Reset() {
+	*x = CheckPrivateRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPrivateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPrivateRequest) ProtoMessage() {}
+
+func (x *CheckPrivateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPrivateRequest.ProtoReflect.Descriptor instead.
+func (*CheckPrivateRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *CheckPrivateRequest) GetConversationId() uint64 {
+	if x != nil {
+		return x.ConversationId
+	}
+	return 0
+}
+
+type CheckContactRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckContactRequest) Reset() {
+	*x = CheckContactRequest{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckContactRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckContactRequest) ProtoMessage() {}
+
+func (x *CheckContactRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckContactRequest.ProtoReflect.Descriptor instead.
+func (*CheckContactRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *CheckContactRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type LimitCheckResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitCheckResponse) Reset() {
+	*x = LimitCheckResponse{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitCheckResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitCheckResponse) ProtoMessage() {}
+
+func (x *LimitCheckResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitCheckResponse.ProtoReflect.Descriptor instead.
+func (*LimitCheckResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{24}
+}
+
+// SanctionImposed is sent to a user who receives a sanction. It omits the statement.
+type SanctionImposed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sanction      *Sanction              `protobuf:"bytes,1,opt,name=sanction,proto3" json:"sanction,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SanctionImposed) Reset() {
+	*x = SanctionImposed{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SanctionImposed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SanctionImposed) ProtoMessage() {}
+
+func (x *SanctionImposed) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SanctionImposed.ProtoReflect.Descriptor instead.
+func (*SanctionImposed) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *SanctionImposed) GetSanction() *Sanction {
+	if x != nil {
+		return x.Sanction
+	}
+	return nil
+}
+
+// SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement.
+type SanctionLifted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sanction      *Sanction              `protobuf:"bytes,1,opt,name=sanction,proto3" json:"sanction,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SanctionLifted) Reset() {
+	*x = SanctionLifted{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SanctionLifted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SanctionLifted) ProtoMessage() {}
+
+func (x *SanctionLifted) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SanctionLifted.ProtoReflect.Descriptor instead.
+func (*SanctionLifted) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *SanctionLifted) GetSanction() *Sanction {
+	if x != nil {
+		return x.Sanction
+	}
+	return nil
+}
+
+// AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+// one ends.
+type AccountLimitChanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limited       bool                   `protobuf:"varint,1,opt,name=limited,proto3" json:"limited,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountLimitChanged) Reset() {
+	*x = AccountLimitChanged{}
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountLimitChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountLimitChanged) ProtoMessage() {}
+
+func (x *AccountLimitChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_sanctions_sanctions_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountLimitChanged.ProtoReflect.Descriptor instead.
+func (*AccountLimitChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_sanctions_sanctions_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *AccountLimitChanged) GetLimited() bool {
+	if x != nil {
+		return x.Limited
 	}
 	return false
 }
@@ -253,26 +1341,97 @@ var File_actors_feature_sanctions_sanctions_proto protoreflect.FileDescriptor
 
 const file_actors_feature_sanctions_sanctions_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/sanctions/sanctions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"F\n" +
+	"(actors/feature/sanctions/sanctions.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\x1a\x18actors/trust/trust.proto\".\n" +
+	"\x14ListSanctionsRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"`\n" +
+	"\x15ListSanctionsResponse\x12/\n" +
+	"\tsanctions\x18\x01 \x03(\v2\x11.kith.v1.SanctionR\tsanctions\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"q\n" +
+	"\x15AppealSanctionRequest\x12\x1f\n" +
+	"\vsanction_id\x18\x01 \x01(\x04R\n" +
+	"sanctionId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\x04text\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\"H\n" +
+	"\x16AppealSanctionResponse\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x15\n" +
+	"\x06due_at\x18\x02 \x01(\x03R\x05dueAt\"I\n" +
+	"\x16SanctionHistoryRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x88\x01\n" +
+	"\x13LiftSanctionRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x1f\n" +
+	"\vsanction_id\x18\x03 \x01(\x04R\n" +
+	"sanctionId\x12\x18\n" +
+	"\x04text\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x05R\x04text\"\x16\n" +
+	"\x14LiftSanctionResponse\"F\n" +
 	"\x15ImposeSanctionRequest\x12-\n" +
 	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction\"\x18\n" +
-	"\x16ImposeSanctionResponse\"\xd9\x02\n" +
-	"\bSanction\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
-	"\x04kind\x18\x02 \x01(\x0e2\x16.kith.v1.Sanction.KindR\x04kind\x12\x17\n" +
-	"\acase_id\x18\x03 \x01(\x04R\x06caseId\x12\x1c\n" +
-	"\tstatement\x18\x04 \x01(\tR\tstatement\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\x12\x14\n" +
-	"\x05until\x18\x06 \x01(\x03R\x05until\x12\x1c\n" +
-	"\tautomated\x18\a \x01(\bR\tautomated\"S\n" +
-	"\x04Kind\x12\x14\n" +
-	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
-	"\aLIMITED\x10\x01\x12\r\n" +
-	"\tSUSPENDED\x10\x02\x12\v\n" +
-	"\aREMOVED\x10\x03\x12\f\n" +
-	"\bDELISTED\x10\x04:A\x9a\xb5\x18=\b\xa0\a\x1a+to enforce and explain moderation decisions0\x01@\x01J\x01\x06R\x02idX\x012d\n" +
-	"\tSanctions\x12W\n" +
-	"\x06Impose\x12\x1e.kith.v1.ImposeSanctionRequest\x1a\x1f.kith.v1.ImposeSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\xba\x01\xaa\xb6\x18\xa5\x01\n" +
+	"\x16ImposeSanctionResponse\"h\n" +
+	"\x19MarkSanctionLiftedRequest\x12\x1f\n" +
+	"\vsanction_id\x18\x01 \x01(\x04R\n" +
+	"sanctionId\x12*\n" +
+	"\x11dismissed_case_id\x18\x02 \x01(\x04R\x0fdismissedCaseId\"8\n" +
+	"\x15ExpireSanctionRequest\x12\x1f\n" +
+	"\vsanction_id\x18\x01 \x01(\x04R\n" +
+	"sanctionId\"\x18\n" +
+	"\x16ExpireSanctionResponse\"O\n" +
+	"\x13FindSanctionRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1f\n" +
+	"\vsanction_id\x18\x02 \x01(\x04R\n" +
+	"sanctionId\"G\n" +
+	"\x14UserSanctionsRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"J\n" +
+	"\x13AppealedCaseRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1a\n" +
+	"\breviewer\x18\x02 \x01(\x06R\breviewer\"\x8a\x01\n" +
+	"\x14AppealedCaseResponse\x12%\n" +
+	"\x0efirst_reviewer\x18\x01 \x01(\tR\rfirstReviewer\x12.\n" +
+	"\bevidence\x18\x02 \x03(\v2\x12.kith.v1.CaseEntryR\bevidence\x12\x1b\n" +
+	"\tfor_staff\x18\x03 \x01(\bR\bforStaff\"]\n" +
+	"\x16AppealReviewersRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1a\n" +
+	"\breviewer\x18\x02 \x01(\x06R\breviewer\"]\n" +
+	"\x17AppealReviewersResponse\x12%\n" +
+	"\x0efirst_reviewer\x18\x01 \x01(\tR\rfirstReviewer\x12\x1b\n" +
+	"\thas_other\x18\x02 \x01(\bR\bhasOther\"\x14\n" +
+	"\x12CloseAppealRequest\"\x15\n" +
+	"\x13CloseAppealResponse\"I\n" +
+	"\x12SetDelistedRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x1a\n" +
+	"\bdelisted\x18\x02 \x01(\bR\bdelisted\"\x15\n" +
+	"\x13SetDelistedResponse\">\n" +
+	"\x13CheckPrivateRequest\x12'\n" +
+	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\".\n" +
+	"\x13CheckContactRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x14\n" +
+	"\x12LimitCheckResponse\"O\n" +
+	"\x0fSanctionImposed\x12-\n" +
+	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction:\r\x92\xb5\x18\t\b\xa0\b\x10\x02\x18\x01 \x01\"N\n" +
+	"\x0eSanctionLifted\x12-\n" +
+	"\bsanction\x18\x01 \x01(\v2\x11.kith.v1.SanctionR\bsanction:\r\x92\xb5\x18\t\b\xa1\b\x10\x02\x18\x01 \x01\"<\n" +
+	"\x13AccountLimitChanged\x12\x18\n" +
+	"\alimited\x18\x01 \x01(\bR\alimited:\v\x92\xb5\x18\a\b\xa2\b\x10\x02\x18\x012\xa3\v\n" +
+	"\tSanctions\x12T\n" +
+	"\x04List\x12\x1d.kith.v1.ListSanctionsRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12d\n" +
+	"\x06Appeal\x12\x1e.kith.v1.AppealSanctionRequest\x1a\x1f.kith.v1.AppealSanctionResponse\"\x19\x8a\xb5\x18\x15\b\a\x12\vsanction_id0\x01@\x01P\x01\x12b\n" +
+	"\aHistory\x12\x1f.kith.v1.SanctionHistoryRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id@\x01p\x05\x90\x02\x01\x12Z\n" +
+	"\x04Lift\x12\x1c.kith.v1.LiftSanctionRequest\x1a\x1d.kith.v1.LiftSanctionResponse\"\x15\x8a\xb5\x18\x11\b\a\x12\acase_id0\x01@\x01p\x05\x12W\n" +
+	"\x06Impose\x12\x1e.kith.v1.ImposeSanctionRequest\x1a\x1f.kith.v1.ImposeSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\n" +
+	"MarkLifted\x12\".kith.v1.MarkSanctionLiftedRequest\x1a\x1d.kith.v1.LiftSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12W\n" +
+	"\x06Expire\x12\x1e.kith.v1.ExpireSanctionRequest\x1a\x1f.kith.v1.ExpireSanctionResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12O\n" +
+	"\x04Find\x12\x1c.kith.v1.FindSanctionRequest\x1a\x11.kith.v1.Sanction\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12_\n" +
+	"\x06OfUser\x12\x1d.kith.v1.UserSanctionsRequest\x1a\x1e.kith.v1.ListSanctionsResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12c\n" +
+	"\fAppealedCase\x12\x1c.kith.v1.AppealedCaseRequest\x1a\x1d.kith.v1.AppealedCaseResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12t\n" +
+	"\x0fAppealReviewers\x12\x1f.kith.v1.AppealReviewersRequest\x1a .kith.v1.AppealReviewersResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\vCloseAppeal\x12\x1b.kith.v1.CloseAppealRequest\x1a\x1c.kith.v1.CloseAppealResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12V\n" +
+	"\vSetDelisted\x12\x1b.kith.v1.SetDelistedRequest\x1a\x1c.kith.v1.SetDelistedResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12i\n" +
+	"\fCheckPrivate\x12\x1c.kith.v1.CheckPrivateRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12a\n" +
+	"\fCheckContact\x12\x1c.kith.v1.CheckContactRequest\x1a\x1b.kith.v1.LimitCheckResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01B\xba\x01\xaa\xb6\x18\xa5\x01\n" +
 	"+to enforce and explain moderation decisions\x1aYчтобы исполнять и объяснять решения модераторов\"\x1b执行并说明审核决定Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -287,24 +1446,80 @@ func file_actors_feature_sanctions_sanctions_proto_rawDescGZIP() []byte {
 	return file_actors_feature_sanctions_sanctions_proto_rawDescData
 }
 
-var file_actors_feature_sanctions_sanctions_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_actors_feature_sanctions_sanctions_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_actors_feature_sanctions_sanctions_proto_goTypes = []any{
-	(Sanction_Kind)(0),             // 0: kith.v1.Sanction.Kind
-	(*ImposeSanctionRequest)(nil),  // 1: kith.v1.ImposeSanctionRequest
-	(*ImposeSanctionResponse)(nil), // 2: kith.v1.ImposeSanctionResponse
-	(*Sanction)(nil),               // 3: kith.v1.Sanction
+	(*ListSanctionsRequest)(nil),      // 0: kith.v1.ListSanctionsRequest
+	(*ListSanctionsResponse)(nil),     // 1: kith.v1.ListSanctionsResponse
+	(*AppealSanctionRequest)(nil),     // 2: kith.v1.AppealSanctionRequest
+	(*AppealSanctionResponse)(nil),    // 3: kith.v1.AppealSanctionResponse
+	(*SanctionHistoryRequest)(nil),    // 4: kith.v1.SanctionHistoryRequest
+	(*LiftSanctionRequest)(nil),       // 5: kith.v1.LiftSanctionRequest
+	(*LiftSanctionResponse)(nil),      // 6: kith.v1.LiftSanctionResponse
+	(*ImposeSanctionRequest)(nil),     // 7: kith.v1.ImposeSanctionRequest
+	(*ImposeSanctionResponse)(nil),    // 8: kith.v1.ImposeSanctionResponse
+	(*MarkSanctionLiftedRequest)(nil), // 9: kith.v1.MarkSanctionLiftedRequest
+	(*ExpireSanctionRequest)(nil),     // 10: kith.v1.ExpireSanctionRequest
+	(*ExpireSanctionResponse)(nil),    // 11: kith.v1.ExpireSanctionResponse
+	(*FindSanctionRequest)(nil),       // 12: kith.v1.FindSanctionRequest
+	(*UserSanctionsRequest)(nil),      // 13: kith.v1.UserSanctionsRequest
+	(*AppealedCaseRequest)(nil),       // 14: kith.v1.AppealedCaseRequest
+	(*AppealedCaseResponse)(nil),      // 15: kith.v1.AppealedCaseResponse
+	(*AppealReviewersRequest)(nil),    // 16: kith.v1.AppealReviewersRequest
+	(*AppealReviewersResponse)(nil),   // 17: kith.v1.AppealReviewersResponse
+	(*CloseAppealRequest)(nil),        // 18: kith.v1.CloseAppealRequest
+	(*CloseAppealResponse)(nil),       // 19: kith.v1.CloseAppealResponse
+	(*SetDelistedRequest)(nil),        // 20: kith.v1.SetDelistedRequest
+	(*SetDelistedResponse)(nil),       // 21: kith.v1.SetDelistedResponse
+	(*CheckPrivateRequest)(nil),       // 22: kith.v1.CheckPrivateRequest
+	(*CheckContactRequest)(nil),       // 23: kith.v1.CheckContactRequest
+	(*LimitCheckResponse)(nil),        // 24: kith.v1.LimitCheckResponse
+	(*SanctionImposed)(nil),           // 25: kith.v1.SanctionImposed
+	(*SanctionLifted)(nil),            // 26: kith.v1.SanctionLifted
+	(*AccountLimitChanged)(nil),       // 27: kith.v1.AccountLimitChanged
+	(*Sanction)(nil),                  // 28: kith.v1.Sanction
+	(*CaseEntry)(nil),                 // 29: kith.v1.CaseEntry
 }
 var file_actors_feature_sanctions_sanctions_proto_depIdxs = []int32{
-	3, // 0: kith.v1.ImposeSanctionRequest.sanction:type_name -> kith.v1.Sanction
-	0, // 1: kith.v1.Sanction.kind:type_name -> kith.v1.Sanction.Kind
-	1, // 2: kith.v1.Sanctions.Impose:input_type -> kith.v1.ImposeSanctionRequest
-	2, // 3: kith.v1.Sanctions.Impose:output_type -> kith.v1.ImposeSanctionResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	28, // 0: kith.v1.ListSanctionsResponse.sanctions:type_name -> kith.v1.Sanction
+	28, // 1: kith.v1.ImposeSanctionRequest.sanction:type_name -> kith.v1.Sanction
+	29, // 2: kith.v1.AppealedCaseResponse.evidence:type_name -> kith.v1.CaseEntry
+	28, // 3: kith.v1.SanctionImposed.sanction:type_name -> kith.v1.Sanction
+	28, // 4: kith.v1.SanctionLifted.sanction:type_name -> kith.v1.Sanction
+	0,  // 5: kith.v1.Sanctions.List:input_type -> kith.v1.ListSanctionsRequest
+	2,  // 6: kith.v1.Sanctions.Appeal:input_type -> kith.v1.AppealSanctionRequest
+	4,  // 7: kith.v1.Sanctions.History:input_type -> kith.v1.SanctionHistoryRequest
+	5,  // 8: kith.v1.Sanctions.Lift:input_type -> kith.v1.LiftSanctionRequest
+	7,  // 9: kith.v1.Sanctions.Impose:input_type -> kith.v1.ImposeSanctionRequest
+	9,  // 10: kith.v1.Sanctions.MarkLifted:input_type -> kith.v1.MarkSanctionLiftedRequest
+	10, // 11: kith.v1.Sanctions.Expire:input_type -> kith.v1.ExpireSanctionRequest
+	12, // 12: kith.v1.Sanctions.Find:input_type -> kith.v1.FindSanctionRequest
+	13, // 13: kith.v1.Sanctions.OfUser:input_type -> kith.v1.UserSanctionsRequest
+	14, // 14: kith.v1.Sanctions.AppealedCase:input_type -> kith.v1.AppealedCaseRequest
+	16, // 15: kith.v1.Sanctions.AppealReviewers:input_type -> kith.v1.AppealReviewersRequest
+	18, // 16: kith.v1.Sanctions.CloseAppeal:input_type -> kith.v1.CloseAppealRequest
+	20, // 17: kith.v1.Sanctions.SetDelisted:input_type -> kith.v1.SetDelistedRequest
+	22, // 18: kith.v1.Sanctions.CheckPrivate:input_type -> kith.v1.CheckPrivateRequest
+	23, // 19: kith.v1.Sanctions.CheckContact:input_type -> kith.v1.CheckContactRequest
+	1,  // 20: kith.v1.Sanctions.List:output_type -> kith.v1.ListSanctionsResponse
+	3,  // 21: kith.v1.Sanctions.Appeal:output_type -> kith.v1.AppealSanctionResponse
+	1,  // 22: kith.v1.Sanctions.History:output_type -> kith.v1.ListSanctionsResponse
+	6,  // 23: kith.v1.Sanctions.Lift:output_type -> kith.v1.LiftSanctionResponse
+	8,  // 24: kith.v1.Sanctions.Impose:output_type -> kith.v1.ImposeSanctionResponse
+	6,  // 25: kith.v1.Sanctions.MarkLifted:output_type -> kith.v1.LiftSanctionResponse
+	11, // 26: kith.v1.Sanctions.Expire:output_type -> kith.v1.ExpireSanctionResponse
+	28, // 27: kith.v1.Sanctions.Find:output_type -> kith.v1.Sanction
+	1,  // 28: kith.v1.Sanctions.OfUser:output_type -> kith.v1.ListSanctionsResponse
+	15, // 29: kith.v1.Sanctions.AppealedCase:output_type -> kith.v1.AppealedCaseResponse
+	17, // 30: kith.v1.Sanctions.AppealReviewers:output_type -> kith.v1.AppealReviewersResponse
+	19, // 31: kith.v1.Sanctions.CloseAppeal:output_type -> kith.v1.CloseAppealResponse
+	21, // 32: kith.v1.Sanctions.SetDelisted:output_type -> kith.v1.SetDelistedResponse
+	24, // 33: kith.v1.Sanctions.CheckPrivate:output_type -> kith.v1.LimitCheckResponse
+	24, // 34: kith.v1.Sanctions.CheckContact:output_type -> kith.v1.LimitCheckResponse
+	20, // [20:35] is the sub-list for method output_type
+	5,  // [5:20] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_sanctions_sanctions_proto_init() }
@@ -313,19 +1528,19 @@ func file_actors_feature_sanctions_sanctions_proto_init() {
 		return
 	}
 	file_actors_pb_options_proto_init()
+	file_actors_trust_trust_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_sanctions_sanctions_proto_rawDesc), len(file_actors_feature_sanctions_sanctions_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   3,
+			NumEnums:      0,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_actors_feature_sanctions_sanctions_proto_goTypes,
 		DependencyIndexes: file_actors_feature_sanctions_sanctions_proto_depIdxs,
-		EnumInfos:         file_actors_feature_sanctions_sanctions_proto_enumTypes,
 		MessageInfos:      file_actors_feature_sanctions_sanctions_proto_msgTypes,
 	}.Build()
 	File_actors_feature_sanctions_sanctions_proto = out.File

@@ -3,6 +3,76 @@
 
 package pb
 
+func (m *ListSanctionsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ListSanctionsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListSanctionsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListSanctionsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListSanctionsRequest) CloneVT() *ListSanctionsRequest {
+	return ProtoClone(m).(*ListSanctionsRequest)
+}
+
+func (m *ListSanctionsResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ListSanctionsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ListSanctionsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ListSanctionsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ListSanctionsResponse) CloneVT() *ListSanctionsResponse {
+	return ProtoClone(m).(*ListSanctionsResponse)
+}
+
+func (m *AppealSanctionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealSanctionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealSanctionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealSanctionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealSanctionRequest) CloneVT() *AppealSanctionRequest {
+	return ProtoClone(m).(*AppealSanctionRequest)
+}
+
+func (m *AppealSanctionResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealSanctionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealSanctionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealSanctionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealSanctionResponse) CloneVT() *AppealSanctionResponse {
+	return ProtoClone(m).(*AppealSanctionResponse)
+}
+
+func (m *SanctionHistoryRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SanctionHistoryRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SanctionHistoryRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SanctionHistoryRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SanctionHistoryRequest) CloneVT() *SanctionHistoryRequest {
+	return ProtoClone(m).(*SanctionHistoryRequest)
+}
+
+func (m *LiftSanctionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *LiftSanctionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LiftSanctionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LiftSanctionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LiftSanctionRequest) CloneVT() *LiftSanctionRequest {
+	return ProtoClone(m).(*LiftSanctionRequest)
+}
+
+func (m *LiftSanctionResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LiftSanctionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LiftSanctionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LiftSanctionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LiftSanctionResponse) CloneVT() *LiftSanctionResponse {
+	return ProtoClone(m).(*LiftSanctionResponse)
+}
+
 func (m *ImposeSanctionRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ImposeSanctionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ImposeSanctionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -23,8 +93,188 @@ func (m *ImposeSanctionResponse) CloneVT() *ImposeSanctionResponse {
 	return ProtoClone(m).(*ImposeSanctionResponse)
 }
 
-func (m *Sanction) SizeVT() int                                  { return ProtoSize(m) }
-func (m *Sanction) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *Sanction) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *Sanction) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *Sanction) CloneVT() *Sanction                           { return ProtoClone(m).(*Sanction) }
+func (m *MarkSanctionLiftedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MarkSanctionLiftedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MarkSanctionLiftedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MarkSanctionLiftedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MarkSanctionLiftedRequest) CloneVT() *MarkSanctionLiftedRequest {
+	return ProtoClone(m).(*MarkSanctionLiftedRequest)
+}
+
+func (m *ExpireSanctionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireSanctionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireSanctionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireSanctionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireSanctionRequest) CloneVT() *ExpireSanctionRequest {
+	return ProtoClone(m).(*ExpireSanctionRequest)
+}
+
+func (m *ExpireSanctionResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ExpireSanctionResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ExpireSanctionResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ExpireSanctionResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ExpireSanctionResponse) CloneVT() *ExpireSanctionResponse {
+	return ProtoClone(m).(*ExpireSanctionResponse)
+}
+
+func (m *FindSanctionRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FindSanctionRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindSanctionRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindSanctionRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindSanctionRequest) CloneVT() *FindSanctionRequest {
+	return ProtoClone(m).(*FindSanctionRequest)
+}
+
+func (m *UserSanctionsRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *UserSanctionsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *UserSanctionsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *UserSanctionsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *UserSanctionsRequest) CloneVT() *UserSanctionsRequest {
+	return ProtoClone(m).(*UserSanctionsRequest)
+}
+
+func (m *AppealedCaseRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealedCaseRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealedCaseRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealedCaseRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealedCaseRequest) CloneVT() *AppealedCaseRequest {
+	return ProtoClone(m).(*AppealedCaseRequest)
+}
+
+func (m *AppealedCaseResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealedCaseResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealedCaseResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealedCaseResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealedCaseResponse) CloneVT() *AppealedCaseResponse {
+	return ProtoClone(m).(*AppealedCaseResponse)
+}
+
+func (m *AppealReviewersRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealReviewersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealReviewersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealReviewersRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealReviewersRequest) CloneVT() *AppealReviewersRequest {
+	return ProtoClone(m).(*AppealReviewersRequest)
+}
+
+func (m *AppealReviewersResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AppealReviewersResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AppealReviewersResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AppealReviewersResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AppealReviewersResponse) CloneVT() *AppealReviewersResponse {
+	return ProtoClone(m).(*AppealReviewersResponse)
+}
+
+func (m *CloseAppealRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CloseAppealRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CloseAppealRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CloseAppealRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CloseAppealRequest) CloneVT() *CloseAppealRequest {
+	return ProtoClone(m).(*CloseAppealRequest)
+}
+
+func (m *CloseAppealResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *CloseAppealResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CloseAppealResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CloseAppealResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CloseAppealResponse) CloneVT() *CloseAppealResponse {
+	return ProtoClone(m).(*CloseAppealResponse)
+}
+
+func (m *SetDelistedRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *SetDelistedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetDelistedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetDelistedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetDelistedRequest) CloneVT() *SetDelistedRequest {
+	return ProtoClone(m).(*SetDelistedRequest)
+}
+
+func (m *SetDelistedResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *SetDelistedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SetDelistedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SetDelistedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SetDelistedResponse) CloneVT() *SetDelistedResponse {
+	return ProtoClone(m).(*SetDelistedResponse)
+}
+
+func (m *CheckPrivateRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckPrivateRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckPrivateRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckPrivateRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckPrivateRequest) CloneVT() *CheckPrivateRequest {
+	return ProtoClone(m).(*CheckPrivateRequest)
+}
+
+func (m *CheckContactRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *CheckContactRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *CheckContactRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *CheckContactRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *CheckContactRequest) CloneVT() *CheckContactRequest {
+	return ProtoClone(m).(*CheckContactRequest)
+}
+
+func (m *LimitCheckResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *LimitCheckResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *LimitCheckResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *LimitCheckResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *LimitCheckResponse) CloneVT() *LimitCheckResponse {
+	return ProtoClone(m).(*LimitCheckResponse)
+}
+
+func (m *SanctionImposed) SizeVT() int                { return ProtoSize(m) }
+func (m *SanctionImposed) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SanctionImposed) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SanctionImposed) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SanctionImposed) CloneVT() *SanctionImposed  { return ProtoClone(m).(*SanctionImposed) }
+
+func (m *SanctionLifted) SizeVT() int                { return ProtoSize(m) }
+func (m *SanctionLifted) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *SanctionLifted) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *SanctionLifted) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *SanctionLifted) CloneVT() *SanctionLifted   { return ProtoClone(m).(*SanctionLifted) }
+
+func (m *AccountLimitChanged) SizeVT() int                { return ProtoSize(m) }
+func (m *AccountLimitChanged) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AccountLimitChanged) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AccountLimitChanged) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AccountLimitChanged) CloneVT() *AccountLimitChanged {
+	return ProtoClone(m).(*AccountLimitChanged)
+}

@@ -6275,18 +6275,16 @@ const file_actors_feature_tribes_tribes_proto_rawDesc = "" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02at\x18\x06 \x01(\x03R\x02at:Z\x9a\xb5\x18V\b\xf5\x02\x1a'to explain why your content was removed*\areports0\x01@\x01J\x01\x06R\x06noticeX\x01b\n" +
-	"report_ttlr\x02at2\xc9\x13\n" +
-	"\x06Tribes\x12O\n" +
-	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12Z\n" +
+	"report_ttlr\x02at2\xd2\x13\n" +
+	"\x06Tribes\x12R\n" +
+	"\x06Create\x12\x1b.kith.v1.CreateTribeRequest\x1a\x1c.kith.v1.CreateTribeResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12Z\n" +
 	"\x03Get\x12\x18.kith.v1.GetTribeRequest\x1a\x19.kith.v1.GetTribeResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12L\n" +
-	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12b\n" +
-	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12f\n" +
+	"\x04List\x12\x1a.kith.v1.ListTribesRequest\x1a\x1b.kith.v1.ListTribesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12e\n" +
+	"\x06Change\x12\x1b.kith.v1.ChangeTribeRequest\x1a\x1c.kith.v1.ChangeTribeResponse\" \x8a\xb5\x18\x1c\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x98\x02\x02\x12f\n" +
 	"\bDissolve\x12\x1d.kith.v1.DissolveTribeRequest\x1a\x1e.kith.v1.DissolveTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12c\n" +
 	"\aRestore\x12\x1c.kith.v1.RestoreTribeRequest\x1a\x1d.kith.v1.RestoreTribeResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12n\n" +
-	"\rMembershipLog\x12\x1d.kith.v1.MembershipLogRequest\x1a\x1e.kith.v1.MembershipLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12^\n" +
-	"\vCreateGroup\x12 .kith.v1.CreateTribeGroupRequest\x1a!.kith.v1.CreateTribeGroupResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02\x18\x01@\x01\x12c\n" +
+	"\rMembershipLog\x12\x1d.kith.v1.MembershipLogRequest\x1a\x1e.kith.v1.MembershipLogResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12a\n" +
+	"\vCreateGroup\x12 .kith.v1.CreateTribeGroupRequest\x1a!.kith.v1.CreateTribeGroupResponse\"\r\x8a\xb5\x18\t\b\x02\x18\x01@\x01\x98\x02\x01\x12c\n" +
 	"\x06Groups\x12\x1b.kith.v1.TribeGroupsRequest\x1a\x1c.kith.v1.TribeGroupsResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id@\x01p\x05\x90\x02\x01\x12q\n" +
 	"\vRemoveGroup\x12 .kith.v1.RemoveTribeGroupRequest\x1a!.kith.v1.RemoveTribeGroupResponse\"\x1d\x8a\xb5\x18\x19\b\x02\x12\x0fconversation_id0\x01@\x01p\x05\x12u\n" +
 	"\fMemberStatus\x12!.kith.v1.TribeMemberStatusRequest\x1a\".kith.v1.TribeMemberStatusResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12c\n" +

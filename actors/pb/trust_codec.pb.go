@@ -15,6 +15,12 @@ func (m *CaseSubject) MarshalToSizedBufferVT(b []byte) (int, error) { return Pro
 func (m *CaseSubject) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *CaseSubject) CloneVT() *CaseSubject                        { return ProtoClone(m).(*CaseSubject) }
 
+func (m *Sanction) SizeVT() int                                  { return ProtoSize(m) }
+func (m *Sanction) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *Sanction) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *Sanction) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *Sanction) CloneVT() *Sanction                           { return ProtoClone(m).(*Sanction) }
+
 func (m *CaseEntry) SizeVT() int                                  { return ProtoSize(m) }
 func (m *CaseEntry) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *CaseEntry) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }

@@ -3,6 +3,25 @@
 
 package pb
 
+// SanctionKey is the key of a row of Sanction.
+type SanctionKey struct {
+	Id uint64
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (SanctionKey) Row() *Sanction { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k SanctionKey) AppendTo(b Key) Key {
+	return b.U64(k.Id)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (SanctionKey) TakeFrom(b Key) (k SanctionKey, rest Key) {
+	k.Id, b = b.TakeU64()
+	return k, b
+}
+
 // CaseEntryKey is the key of a row of CaseEntry.
 type CaseEntryKey struct {
 	Seq uint64

@@ -41,7 +41,8 @@ type Account struct {
 	// The days of inactivity after which the account is deleted. Zero means the server's default.
 	IdleDays     uint32 `protobuf:"varint,10,opt,name=idle_days,json=idleDays,proto3" json:"idle_days,omitempty"`
 	IdleSince    int64  `protobuf:"varint,11,opt,name=idle_since,json=idleSince,proto3" json:"idle_since,omitempty"`         // When AccountIdle was emitted, in Unix milliseconds, or 0 if not since used_at.
-	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The reason for the suspension. Empty if the user is not suspended.
+	SuspendedFor string `protobuf:"bytes,12,opt,name=suspended_for,json=suspendedFor,proto3" json:"suspended_for,omitempty"` // The statement of the newest active SUSPENDED sanction, or empty.
+	Limited      bool   `protobuf:"varint,35,opt,name=limited,proto3" json:"limited,omitempty"`                              // Whether the user has an active LIMITED sanction.
 	ActedAt      int64  `protobuf:"varint,13,opt,name=acted_at,json=actedAt,proto3" json:"acted_at,omitempty"`               // Like used_at, for calls by a server key. Also recorded in the security log.
 	// The user ID and seq of the AccountErased event, kept for the tenant's webhook because the log is
 	// deleted before delivery. Without a webhook, they are cleared along with the log.
@@ -169,6 +170,13 @@ func (x *Account) GetSuspendedFor() string {
 	return ""
 }
 
+func (x *Account) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
+}
+
 func (x *Account) GetActedAt() int64 {
 	if x != nil {
 		return x.ActedAt
@@ -208,7 +216,7 @@ var File_actors_user_user_proto protoreflect.FileDescriptor
 
 const file_actors_user_user_proto_rawDesc = "" +
 	"\n" +
-	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\xe8\x04\n" +
+	"\x16actors/user/user.proto\x12\akith.v1\x1a\x17actors/pb/options.proto\"\x82\x05\n" +
 	"\aAccount\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1d\n" +
 	"\n" +
@@ -225,7 +233,8 @@ const file_actors_user_user_proto_rawDesc = "" +
 	" \x01(\rR\bidleDays\x12\x1d\n" +
 	"\n" +
 	"idle_since\x18\v \x01(\x03R\tidleSince\x12#\n" +
-	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x1f\n" +
+	"\rsuspended_for\x18\f \x01(\tR\fsuspendedFor\x12\x18\n" +
+	"\alimited\x18# \x01(\bR\alimited\x12\x1f\n" +
 	"\bacted_at\x18\r \x01(\x03B\x04\xb0\xb5\x18\x01R\aactedAt\x12!\n" +
 	"\terased_id\x18\x0e \x01(\tB\x04\xb0\xb5\x18\x01R\berasedId\x12#\n" +
 	"\n" +

@@ -36,6 +36,7 @@ func (m *Account) CloneVT() *Account {
 	r.IdleDays = m.IdleDays
 	r.IdleSince = m.IdleSince
 	r.SuspendedFor = m.SuspendedFor
+	r.Limited = m.Limited
 	r.ActedAt = m.ActedAt
 	r.ErasedId = m.ErasedId
 	r.ErasedSeq = m.ErasedSeq
@@ -81,6 +82,18 @@ func (m *Account) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Limited {
+		i--
+		if m.Limited {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x98
 	}
 	if m.FoundByNumberByDefault {
 		i--
@@ -253,6 +266,9 @@ func (m *Account) SizeVT() (n int) {
 		n += 3
 	}
 	if m.FoundByNumberByDefault {
+		n += 3
+	}
+	if m.Limited {
 		n += 3
 	}
 	n += len(m.unknownFields)
@@ -653,6 +669,26 @@ func (m *Account) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.FoundByNumberByDefault = bool(v != 0)
+		case 35:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Limited", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Limited = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -119,6 +119,7 @@ type Server struct {
 	network         network
 	traffic         Traffic // of the last call
 	memories        map[entity.Ref]*entity.Memory
+	limited         limitedUsers
 	tells           []*entity.Tell // not delivered yet
 	answers         entity.Answers // replies to the queries of the current step
 	externalReplies map[*entity.Method]proto.Message
@@ -166,7 +167,7 @@ func NewServer(reg *entity.Registry) *Server {
 		panic("sim: there is no profile dev")
 	}
 	s := &Server{
-		reg: reg, memories: map[entity.Ref]*entity.Memory{},
+		reg: reg, memories: map[entity.Ref]*entity.Memory{}, limited: limitedUsers{},
 		externalReplies: map[*entity.Method]proto.Message{}, now: scriptEpoch, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
 		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: scriptEpoch},
 	}
@@ -499,6 +500,7 @@ func (s *Server) Call(c *entity.Call) (entity.Outcome, error) {
 
 // run runs a call and makes it durable.
 func (s *Server) run(c *entity.Call) (entity.Outcome, error) {
+	c.Caller.Limited = s.limited[c.Caller.Ref()]
 	s.now = s.now.Add(callDuration)
 	defer func() { s.traffic = s.network.traffic }()
 	if c.Method.ReadOnly() {
@@ -518,6 +520,7 @@ func (s *Server) step(method string, ref entity.Ref, step func(*entity.Memory) e
 	for {
 		out, err := s.stepOnce(ref, step)
 		if err != nil || out.Asks == nil {
+			s.limited.update(out.Events)
 			return out, err
 		}
 		s.print.asks(out.Asks)

@@ -43,6 +43,19 @@ func shares(v entity.Viewer, req *pb.AcquaintedRequest) bool {
 	return len(entity.AskOptional[*pb.AcquaintedResponse](v, req).GetUserIds()) > 0
 }
 
+// IsLimited reports whether the user has an active LIMITED sanction.
+func IsLimited(v entity.Viewer) bool {
+	account, _ := Accounts.Get(v)
+	return account.GetLimited()
+}
+
+// Status returns the user's status toward other.
+func Status(v entity.Viewer, other entity.Caller) *pb.PersonStatusResponse {
+	status := &pb.PersonStatusResponse{Blocks: HasBlocked(v, other), Suspended: IsSuspended(v), Limited: IsLimited(v), Minor: IsMinor(v)}
+	status.Knows = status.Minor && May(v, Requester{Caller: other}, pb.PrivacyAction_SEND_MESSAGE).Allowed
+	return status
+}
+
 // QueryStatus returns a user's status, such as whether they are suspended. Call it from a different
 // entity.
 func QueryStatus(v entity.Viewer, userID string) (*pb.PersonStatusResponse, error) {

@@ -247,6 +247,11 @@ func IsClose(v entity.Viewer, other entity.Caller) bool {
 	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !gaveFalseAge(v, other)
 }
 
+// HasContact is like IsClose, but ignores blocks, so that other cannot detect one from the result.
+func HasContact(v entity.Viewer, other entity.Caller) bool {
+	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS)
+}
+
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
 	g, ok := Guardians.Get(v)
 	return ok && g.UserId == other.User

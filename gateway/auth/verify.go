@@ -65,6 +65,12 @@ func Required(reply proto.Message) *entity.Error {
 	return nil
 }
 
+// Limited returns the value for Caller.Limited from the reply of Devices.Connect or Users.ActAs.
+func Limited(reply proto.Message) bool {
+	r, ok := reply.(interface{ GetLimited() bool })
+	return ok && r.GetLimited()
+}
+
 // A Verifier checks tokens. It is safe for concurrent use.
 type Verifier struct {
 	find   func(name string) *Tenant

@@ -76,6 +76,7 @@ type registration struct {
 	since    int64
 	signOuts uint32 // the value of Deps.SignOuts before the check
 	born     uint32 // birth date claim, which a newer token may add or change
+	limited  bool   // see entity.Caller.Limited
 
 	// Tokens issued before refusedBefore were rejected when last used. This determines only which rate
 	// limit their next check is charged to.
@@ -91,28 +92,31 @@ const connectName = "Devices.Connect"
 func (s *Server) withRegistration(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		signOuts := s.signOuts(x.Caller)
-		if p := s.register(x); p != nil {
+		limited, p := s.register(x)
+		if p != nil {
 			return p
 		}
+		x.Caller.Limited = limited
 		if p := next(x); p != nil || !x.route.method.ReadOnly() || s.signOuts(x.Caller) == signOuts {
 			return p
 		}
 		// The device may have been signed out during the query, so check again before returning the
 		// result. Commands skip this check because they have already taken effect.
-		return s.register(x)
+		_, p = s.register(x)
+		return p
 	}
 }
 
 // register calls Devices.Connect unless the device's registration is cached. A user with an unmet
 // requirement may call only the methods marked Always.
-func (s *Server) register(x *Exchange) *Problem {
+func (s *Server) register(x *Exchange) (limited bool, p *Problem) {
 	if x.Caller.Key() != "" {
 		return s.recordImpersonation(x)
 	}
 	key, signOuts := x.device(), s.signOuts(x.Caller)
 	known := s.registrations.Get(key)
 	if s.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
-		return nil
+		return known.limited, nil
 	}
 	req := &pb.ConnectDeviceRequest{}
 	x.lease.Describe(req)
@@ -120,23 +124,23 @@ func (s *Server) register(x *Exchange) *Problem {
 	s.cacheRegistration(x, p)
 	switch {
 	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token, which HTTP signals with 401.
-		return ProblemOf(errTokenOutdated.With(p.Detail))
+		return false, ProblemOf(errTokenOutdated.With(p.Detail))
 	case p != nil && p.Code == entity.Unknown.String(): // The actual request has not started, so it is safe to retry.
-		return ProblemOf(errDeviceCheckTimeout)
+		return false, ProblemOf(errDeviceCheckTimeout)
 	case p != nil:
-		return p
+		return false, p
 	}
 	if restricted := auth.Required(reply); restricted != nil {
 		if x.route.method.Always {
-			return nil
+			return false, nil
 		}
-		return ProblemOf(restricted)
+		return false, ProblemOf(restricted)
 	}
 	until := s.now().Add(registrationTTL).Unix()
 	s.registrations.Update(key, func(r registration) registration {
-		return registration{until, x.lease.Issued, signOuts, x.lease.Born, r.refusedBefore}
+		return registration{until, x.lease.Issued, signOuts, x.lease.Born, auth.Limited(reply), r.refusedBefore}
 	})
-	return nil
+	return auth.Limited(reply), nil
 }
 
 // cacheRegistration records whether the user's entity rejected the token.
@@ -171,7 +175,8 @@ func (x *Exchange) AccessCheck() func() error {
 		case x.lease.KeyStatus.Revoked(): // The key was removed, or the tenant was suspended or deleted.
 			p = ProblemOf(auth.ErrExpired)
 		case now != signOuts && x.Caller.Device != "":
-			signOuts, p = now, s.register(x)
+			signOuts = now
+			_, p = s.register(x)
 		}
 		if p != nil {
 			ended = errAccessRevoked.With(p.Detail)

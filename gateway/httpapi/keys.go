@@ -68,16 +68,16 @@ func (s *Server) serverKey(x *Exchange, tenant string, hash []byte) (entity.Tena
 // recordImpersonation records that a server key is about to act as a user, without registering a device.
 // If the user has an unmet requirement, the key may manage the account but not read or write on the user's
 // behalf.
-func (s *Server) recordImpersonation(x *Exchange) *Problem {
+func (s *Server) recordImpersonation(x *Exchange) (limited bool, p *Problem) {
 	if x.Caller.IsTenant() {
-		return nil
+		return false, nil
 	}
 	m := x.route.method
 	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.ActAs"), To: x.Caller.Ref(), Caller: x.Caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
-		return ProblemOf(restricted)
+		return false, ProblemOf(restricted)
 	}
-	return p
+	return auth.Limited(reply), p
 }
 
 // ScopeName returns the lowercase name of a scope, or "" if it is unspecified.

@@ -226,7 +226,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		s.answer(id, m, entity.Result{Err: entity.Public(err)})
 		return
 	}
-	call, refusal := s.hub.Registry.NewCall(m, s.caller, body)
+	call, refusal := s.hub.Registry.NewCall(m, s.currentCaller(), body)
 	if refusal == nil && s.overfull() {
 		refusal = errTooManyUnreadResponses
 	}

@@ -86,6 +86,7 @@ func (s *Session) connectDevice(lease auth.Lease, device *pb.ConnectDeviceReques
 	s.submit(&entity.Call{Method: s.hub.connect, To: s.caller.Ref(), Caller: s.caller, Req: device}, 0, func(r entity.Result) {
 		if r.Err == nil {
 			r.Err = auth.Required(r.Reply)
+			s.limited.Store(auth.Limited(r.Reply))
 		}
 		done(r)
 	})

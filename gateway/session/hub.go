@@ -107,6 +107,7 @@ func (h *Hub) Published(e *entity.Event) {
 	}
 	if e.Ref.Kind == pb.Kind_USER {
 		h.endSignedOut(e)
+		h.updateLimited(e)
 		h.recheckBlocked(e)
 	}
 	if affectsCard(e) {

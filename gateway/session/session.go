@@ -32,6 +32,7 @@ type Session struct {
 	hub       *Hub
 	conn      Conn
 	protocol  wire.Protocol
+	limited   atomic.Bool                    // see entity.Caller.Limited
 	due       atomic.Int64                   // earliest deadline for Tick, in Unix milliseconds
 	keyStatus atomic.Pointer[auth.KeyStatus] // status of the key that signed the session's token
 

@@ -19,8 +19,8 @@ func (h *Hub) signOutsOf(tenant entity.Tenant, number uint64) *atomic.Uint32 {
 	return &h.signOuts[(number^uint64(tenant))%signOutCounters]
 }
 
-// SignOuts returns a counter that changes when the caller's user is restricted or has a device signed out.
-// It may also change spuriously. Any change invalidates cached checks of the user's devices.
+// SignOuts returns a counter that changes when the caller's user is restricted or limited, or has a device
+// signed out. It may also change spuriously. Any change invalidates cached checks of the user's devices.
 func (h *Hub) SignOuts(c entity.Caller) uint32 { return h.signOutsOf(c.Tenant, c.Number).Load() }
 
 // endIfSignedOut closes the session and returns true if err means that the device was signed out or the

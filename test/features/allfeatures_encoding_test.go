@@ -20,7 +20,7 @@ func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {
 	for _, m := range r.Methods() {
 		call := entity.Call{
 			Method: m, To: entity.Ref{Tenant: 3, Kind: m.On, ID: 1<<52 - 1}, RequestID: "r", Req: m.New(),
-			Caller: entity.Caller{Tenant: 3, User: "ann", Number: entity.UserNumber(3, "ann"), Device: "phone"},
+			Caller: entity.Caller{Tenant: 3, User: "ann", Number: entity.UserNumber(3, "ann"), Device: "phone", Limited: true},
 		}
 		sim.Fill(call.Req)
 		b, err := call.Marshal()

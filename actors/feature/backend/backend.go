@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -52,25 +53,19 @@ func suspend(tx *entity.Tx, req *pb.SuspendUserRequest) (*pb.SuspendUserResponse
 	if err := user.ValidateReason(req.Reason); err != nil {
 		return nil, err
 	}
-	return &pb.SuspendUserResponse{}, setSuspended(tx, req.UserId, req.Reason, pb.SecurityEntry_SUSPENDED)
+	if _, err := existing(tx, req.UserId); err != nil {
+		return nil, err
+	}
+	trust.Suspend(tx, req.Reason)
+	return &pb.SuspendUserResponse{}, nil
 }
 
 func reinstate(tx *entity.Tx, req *pb.ReinstateUserRequest) (*pb.ReinstateUserResponse, error) {
-	return &pb.ReinstateUserResponse{}, setSuspended(tx, req.UserId, "", pb.SecurityEntry_REINSTATED)
-}
-
-func setSuspended(tx *entity.Tx, id, reason string, what pb.SecurityEntry_What) error {
-	account, err := existing(tx, id)
-	if err != nil || account.SuspendedFor == reason {
-		return err
+	if _, err := existing(tx, req.UserId); err != nil {
+		return nil, err
 	}
-	account.SuspendedFor = reason
-	user.Accounts.Put(tx, account)
-	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: what, Detail: reason})
-	if reason != "" {
-		tx.Emit(&pb.UserRestricted{})
-	}
-	return nil
+	trust.LiftSanctions(tx, trust.IsActiveSuspension)
+	return &pb.ReinstateUserResponse{}, nil
 }
 
 // actAs logs a server key's call. Entries are deduplicated per key, method and hour, so most calls write
@@ -80,5 +75,5 @@ func actAs(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, erro
 		return nil, err
 	}
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_APP_ACTED, Detail: req.Method, At: tx.Now().Truncate(time.Hour).UnixMilli()})
-	return &pb.ActAsUserResponse{Required: user.Required(tx).Proto()}, nil
+	return &pb.ActAsUserResponse{Required: user.Required(tx).Proto(), Limited: user.IsLimited(tx)}, nil
 }

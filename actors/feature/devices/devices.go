@@ -70,7 +70,7 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx).Proto()}, nil
+	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx).Proto(), Limited: user.IsLimited(tx)}, nil
 }
 
 func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsResponse, error) {

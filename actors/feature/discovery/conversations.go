@@ -13,7 +13,7 @@ func listingOf(v entity.Viewer) *listing {
 	info := conversation.Of(v)
 	l := &listing{name: info.GetName(), members: info.GetMembers()}
 	switch {
-	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen:
+	case info.GetMembers() == 0 || info.DissolvedAt != 0 || info.Frozen || conversation.IsDelisted(info):
 		return nil
 	case info.Type == pb.Conversation_CHANNEL && (info.JoinRule == pb.JoinRule_OPEN || conversation.IsPublic(v)):
 		l.kind, l.text, l.handle = pb.DiscoveryItem_CHANNEL, info.Announcement, info.Username
@@ -100,6 +100,11 @@ func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	if isListed(req.Visibility) {
 		tx.Continue(&pb.ReviewListingsRequest{})
 	}
+	return nil
+}
+
+func beforeSetDelisted(tx *entity.Tx, _ *pb.SetDelistedRequest) error {
+	tx.Continue(&pb.ReviewListingsRequest{})
 	return nil
 }
 

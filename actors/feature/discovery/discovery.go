@@ -30,6 +30,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Query(show),
 	entity.Command(review),
 	entity.Before(beforeCreateTribe),
+	entity.Before(beforeSetDelisted),
 	entity.After(reindexNow[*pb.ChannelCreated]),
 	entity.After(reindexNow[*pb.GroupChanged]),
 	entity.After(tribeChanged[*pb.TribeChanged]),

@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -90,7 +91,7 @@ func pageKeys(v *entity.View, _ *pb.PageDirectoryKeysRequest) (*pb.DirectoryKeys
 // hide fields from this caller.
 func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.DiscoveryItem, error) {
 	l := pageListing(v)
-	if l == nil || user.RequireMet(v) != nil || user.HasBlocked(v, v.Caller()) {
+	if l == nil || user.RequireMet(v) != nil || user.HasBlocked(v, v.Caller()) || trust.IsPageDelisted(v) {
 		return nil, errListingNotFound
 	}
 	caller, err := entity.Ask[*pb.PersonStatusResponse](v, &pb.PersonStatusRequest{UserId: v.Caller().User, Towards: l.holder})

@@ -51,7 +51,8 @@ func admits(tx *entity.Tx, req *pb.DeliverEnvelopesRequest, e *pb.OutgoingEnvelo
 	sender := user.Requester{Caller: tx.Caller(), Acquainted: user.HasDirect(&tx.View, tx.Caller())}
 	decision := user.May(tx, sender, pb.PrivacyAction_SEND_MESSAGE)
 	overridable := decision.Reason != pb.Reason_BLOCKED && decision.Reason != pb.Reason_MINOR
-	return decision.Allowed || overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User))
+	limited := sender.Limited && sender.Ref() != tx.Self() && !sender.Acquainted && !user.HasContact(tx, sender.Caller)
+	return decision.Allowed && !limited || overridable && hmac.Equal(e.Pass, passFor(tx, e.Address, sender.User))
 }
 
 // appendEnvelope stores an envelope and wakes its device. It returns false if the mailbox is full.

@@ -16,6 +16,7 @@ import (
 	"kith/actors/mutant"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 	"kith/actors/user"
 	"kith/geo"
 )
@@ -31,6 +32,7 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.After(onDeviceSignedOut),
 	entity.After(hideOnAgeChanged),
 	entity.After(hideOnEvent[*pb.UserRestricted]),
+	entity.After(hideOnEvent[*pb.AccountLimitChanged]),
 	entity.After(hideOnEvent[*pb.AccountErased]),
 
 	entity.Kind(pb.Kind_CELL, entity.WithoutLog(nil)),
@@ -104,6 +106,9 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 
 // requireAllowed returns an error unless the user is eligible and has consented to being visible.
 func requireAllowed(v entity.Viewer) error {
+	if user.IsLimited(v) {
+		return trust.ErrAccountLimited
+	}
 	err := requireAdult(v)
 	if err == nil && !user.Consented(v, purpose) {
 		return errNearbyConsentRequired

@@ -60,6 +60,7 @@ func create(tx *entity.Tx, owner string) error {
 		info.Permissions = &pb.Permissions{Send: pb.Role_OWNER, Invite: pb.Role_OWNER, ChangeInfo: pb.Role_OWNER, Pin: pb.Role_OWNER}
 	case info.Type == pb.Conversation_PAGE && info.PageOf == "" && info.Members == 0: // Reuse the page of an erased user with the same ID.
 		info.DissolvedAt, info.Large, info.ProtectedBy, info.Begins = 0, false, nil, tx.Head().Seq+1
+		info.DelistedBy = nil
 	default: // ID collision, with a probability of 1 in 2^52.
 		return errPageIDCollision.With(owner)
 	}

@@ -72,12 +72,11 @@ func status(v *entity.View, req *pb.PersonStatusRequest) (*pb.PersonStatusRespon
 	if req.Towards != "" {
 		other = v.Person(req.Towards)
 	}
-	resp := &pb.PersonStatusResponse{Blocks: user.HasBlocked(v, other), Suspended: user.IsSuspended(v), Minor: user.IsMinor(v)}
+	resp := user.Status(v, other)
 	if v.Caller().Ref() == v.Self() { // Only the user's own scheduled messages need this row.
 		own, _ := user.Credentials.Get(v)
 		resp.ReclaimedAt, resp.ReclaimedBy = own.GetReclaimedAt(), own.GetReclaimedBy()
 	}
-	resp.Knows = resp.Minor && user.May(v, user.Requester{Caller: other}, pb.PrivacyAction_SEND_MESSAGE).Allowed
 	return resp, nil
 }
 

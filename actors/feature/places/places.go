@@ -35,6 +35,7 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.Before(reviewLater[*pb.InviteRequest]), // Channels emit no event for a join.
 	entity.Before(reviewLater[*pb.InviteAllRequest]),
 	entity.Before(reviewLater[*pb.DecideJoinRequestRequest]),
+	entity.Before(reviewLater[*pb.SetDelistedRequest]),
 	entity.Before(beforeJoin),
 	entity.Before(beforeForgetPerson),
 	entity.Verify(pb.Kind_CONVERSATION, check),
@@ -74,6 +75,8 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 		return nil, errPlaceAdminRequired
 	case info.JoinRule != pb.JoinRule_OPEN:
 		return nil, errPlaceNotOpen
+	case conversation.IsDelisted(info):
+		return nil, conversation.ErrDelisted
 	case exposesHistory(info):
 		return nil, errPlaceHistoryVisible
 	case !pointOf(row).Valid():
@@ -165,7 +168,8 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 func isStillValid(v entity.Viewer, row *pb.PlaceLocation) bool {
 	by, _ := conversation.Member(v, row.UserId)
 	info := conversation.Of(v)
-	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
+	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && !conversation.IsDelisted(info) &&
+		(row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
 // refresh is safe to run before the place expires.

@@ -14,6 +14,9 @@ import (
 // nameNumber returns a username's entity number, ignoring case.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
+// accountStatusUsername is reserved. Clients open the user's sanctions for it, as Telegram does.
+const accountStatusUsername = "spambot"
+
 var relaxedUsernames = policy.NewBool("relaxed_usernames", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true},
 	About: "allows Easemob-style usernames: 1 to 64 letters, digits, underscores, periods and hyphens, but not phone numbers. If false, " +
@@ -187,6 +190,8 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 func validateName(v entity.Viewer, name string) error {
 	owner, owned := owners.Get(v)
 	switch {
+	case strings.EqualFold(name, accountStatusUsername):
+		return errUsernameTaken.With(name)
 	case owned && owner.Until == 0 && isRelaxedName(name):
 	case !relaxedUsernames.Of(v):
 		return validateStrictName(name)

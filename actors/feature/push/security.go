@@ -19,6 +19,9 @@ func alertTextOf(alert pb.PushNotice_SecurityAlert) alertText {
 		pb.PushNotice_DOWNLOAD:    {tag: "s:download", phrase: "A copy of your data was downloaded"},
 		pb.PushNotice_DELETION:    {tag: "s:deletion", phrase: "Your account is scheduled for deletion"},
 		pb.PushNotice_PUSH_OFF:    {tag: "s:push-off", phrase: "Notifications and security alerts were turned off on all your devices"},
+
+		pb.PushNotice_ACCOUNT_STATUS: {tag: "s:status", phrase: "There is a moderation decision about your account or content"},
+		pb.PushNotice_CASE_UPDATE:    {tag: "s:case", phrase: "There is an update on your report or request"},
 	}[alert]
 }
 
@@ -29,11 +32,15 @@ func alertOtherDevices(tx *entity.Tx, alert pb.PushNotice_SecurityAlert) {
 		if d.id == tx.Caller().Device {
 			return false
 		}
-		tag := &pb.PushNotice{Post: accountPost, Alert: alert}
-		previous := d.find(tag).GetThrough()
-		d.markPending(tx, d.with(tag, previous, previous+1), false)
+		d.queueAlert(tx, alert)
 		return true
 	})
+}
+
+func (d device) queueAlert(tx *entity.Tx, alert pb.PushNotice_SecurityAlert) {
+	tag := &pb.PushNotice{Post: accountPost, Alert: alert}
+	previous := d.find(tag).GetThrough()
+	d.markPending(tx, d.with(tag, previous, previous+1), false)
 }
 
 func alertOnCredentialsChanged(tx *entity.Tx, e *pb.CredentialsChanged) error {

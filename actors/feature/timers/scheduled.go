@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/policy"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -281,7 +282,7 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 	if author.Suspended || predatesReclaim(row, author) {
 		remove(tx, key, row)
 	} else {
-		dispatch(tx, key)
+		dispatch(tx, key, !author.Limited || trust.RequirePrivate(tx) == nil)
 	}
 	return &pb.SendScheduledResponse{}, nil
 }
@@ -305,8 +306,8 @@ func due(row *pb.ScheduledMessage) time.Time {
 }
 
 // dispatch queues Messages.Send, followed by FinishScheduled. No other tell from the conversation to
-// itself can run between the two.
-func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
+// itself can run between the two. A message that is not allowed skips Messages.Send, and so is marked as refused.
+func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey, allowed bool) {
 	row := scheduledMessages.Edit(tx, key)
 	row.Leaving = true
 	scheduledMessages.Put(tx, key, row)
@@ -315,7 +316,9 @@ func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	if _, _, err := conversation.ReplyTarget(tx, row.Reply); err == nil {
 		send.Reply = row.Reply
 	}
-	tx.Continue(send)
+	if allowed {
+		tx.Continue(send)
+	}
 	tx.Continue(&pb.FinishScheduledRequest{Member: key.Member, Id: key.Id})
 }
 

@@ -273,10 +273,10 @@ export interface Methods {
   'Users.Get': [GetUserRequest, GetUserResponse];
   /**
    * Suspend disconnects a user and blocks their access until Reinstate is called. A suspended user can
-   * still export their data and delete their account.
+   * still appeal, contact support, export their data and delete their account.
    */
   'Users.Suspend': [SuspendUserRequest, SuspendUserResponse];
-  /** Reinstate lifts a user's suspension. It does nothing if the user is not suspended. */
+  /** Reinstate lifts all of a user's suspensions. It does nothing if the user is not suspended. */
   'Users.Reinstate': [ReinstateUserRequest, ReinstateUserResponse];
   /**
    * Token issues an access token for a user, in stored tenants and in tenants with `accounts = "kith"`.
@@ -1574,6 +1574,23 @@ export interface Methods {
    */
   'Rooms.Attributes': [RoomAttributesRequest, RoomAttributesResponse];
   /**
+   * List returns the caller's sanctions: active ones first, then newest first. It never identifies a
+   * reporter or a reviewer.
+   */
+  'Sanctions.List': [ListSanctionsRequest, ListSanctionsResponse];
+  /**
+   * Appeal asks another reviewer to lift one of the caller's sanctions. It opens a case whose ID is the
+   * sanction's ID. A sanction can be appealed once, while it is active or within 180 days of the decision.
+   */
+  'Sanctions.Appeal': [AppealSanctionRequest, AppealSanctionResponse];
+  /**
+   * History lists the sanctions of the user that a case is about. The case must be in the moderation queue,
+   * and the caller must have claimed it.
+   */
+  'Sanctions.History': [SanctionHistoryRequest, ListSanctionsResponse];
+  /** Lift undoes one of the sanctions that History returns, without an appeal. The case can be closed. */
+  'Sanctions.Lift': [LiftSanctionRequest, LiftSanctionResponse];
+  /**
    * Open returns the caller's saved messages chat. The first call creates it and adds it to the chat list.
    * Use Messages.Send to write a note, and Messages.Forward to save a message. `edit_window` does not apply
    * to notes.
@@ -2044,6 +2061,8 @@ export type Query =
   | 'Rooms.People'
   | 'Rooms.Statuses'
   | 'Rooms.Attributes'
+  | 'Sanctions.List'
+  | 'Sanctions.History'
   | 'Search.Messages'
   | 'Search.Within'
   | 'Search.Names'
@@ -2188,6 +2207,9 @@ export interface Events {
   RoomChanged: RoomChanged;
   RoomAttributeSet: RoomAttributeSet;
   RoomStatusChanged: RoomStatusChanged;
+  SanctionImposed: SanctionImposed;
+  SanctionLifted: SanctionLifted;
+  AccountLimitChanged: AccountLimitChanged;
   CredentialsChanged: CredentialsChanged;
   SignedIn: SignedIn;
   StickersChanged: StickersChanged;
@@ -4142,17 +4164,6 @@ export type StaffMemberRole =
   /** Grants roles. */
   | 'ADMIN';
 
-export type SanctionKind =
-  | 'KIND_UNSPECIFIED'
-  /** The user cannot contact strangers or write in public places. */
-  | 'LIMITED'
-  /** The user can only use cases, export their data and delete their account. */
-  | 'SUSPENDED'
-  /** The user's content was deleted. */
-  | 'REMOVED'
-  /** The user's tribe, channel, group or page is no longer public. */
-  | 'DELISTED';
-
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
   | 'REPORT'
@@ -4261,6 +4272,58 @@ export interface CaseSubject {
   edited_at?: number;
 }
 
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** Non-members can no longer find or read the user's tribe, channel, group or page. */
+  | 'DELISTED';
+
+export type SanctionState =
+  | 'STATE_UNSPECIFIED'
+  | 'ACTIVE'
+  /** It has expired. A removal has this state from the start. */
+  | 'ENDED'
+  | 'LIFTED';
+
+/** A Sanction is a measure against a user or their content. All times are Unix milliseconds. */
+export interface Sanction {
+  /** Also the ID of its appeal's case. */
+  id?: number;
+  kind?: SanctionKind;
+  /** The case that led to it, or 0. The user cannot read that case. */
+  case_id?: number;
+  /** The reviewer's explanation. It can be empty for a removal in a tribe, or for an automated sanction. */
+  statement?: string;
+  at?: number;
+  /** Zero if it does not expire. */
+  until?: number;
+  /** Whether it was imposed without review by a person. */
+  automated?: boolean;
+  state?: SanctionState;
+  ended_at?: number;
+  /** The rule that was broken, if known. */
+  rule?: CaseReason;
+  /** The type of the item that broke it. */
+  subject?: CaseSubjectType;
+  /** Whether that item was deleted. */
+  content_removed?: boolean;
+  /** With DELISTED, the conversation. */
+  conversation_id?: number;
+  /** The tribe whose moderator decided, or 0 for staff. */
+  tribe_id?: number;
+  /** A keyed hash of the reviewer's ID. Clients do not receive it. */
+  reviewer?: number;
+  /** Unspecified if the user has not appealed. */
+  appeal_state?: CaseState;
+  /** Whether the user can appeal now. Set only in lists. */
+  appealable?: boolean;
+}
+
 export type CaseEntryType =
   | 'TYPE_UNSPECIFIED'
   /** From the requester. */
@@ -4292,6 +4355,8 @@ export interface CaseEntry {
   staff_only?: boolean;
   text?: string;
   reason?: CaseReason;
+  /** In the first entry of an appeal, the appealed sanction. */
+  sanction?: Sanction;
   evidence?: Evidence;
   decision?: CaseDecision;
 }
@@ -4351,6 +4416,8 @@ export interface CaseDecision {
   statement?: string;
   /** With SANCTION. */
   sanction?: SanctionKind;
+  /** With SANCTION: the rule that was broken. Defaults to the case's reason. */
+  rule?: CaseReason;
   /** With SANCTION. Zero means until it is lifted. */
   duration_hours?: number;
   /** With SANCTION: also deletes the reported content. */
@@ -5176,7 +5243,7 @@ export type Requirement =
   | 'HAVE_GUARDIAN'
   /** The account is scheduled for deletion. Accounts.CancelDelete restores it. */
   | 'KEEP_ACCOUNT'
-  /** The user is suspended. Only the operator or the app's backend can lift the suspension. */
+  /** The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it. */
   | 'BE_REINSTATED'
   /**
    * The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
@@ -9699,6 +9766,64 @@ export interface RoomStatus {
 export interface RoomAttribute {
   key?: string;
   value?: string;
+}
+
+export interface ListSanctionsRequest {
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface ListSanctionsResponse {
+  sanctions?: Sanction[];
+  /** The cursor for the next page. Empty on the last page. */
+  cursor?: string;
+}
+
+export interface AppealSanctionRequest {
+  sanction_id: number;
+  request_id?: string;
+  /** Why the decision is wrong, in up to 4,096 characters. */
+  text?: string;
+}
+
+export interface AppealSanctionResponse {
+  case_id?: number;
+  /** The deadline for the decision, in Unix milliseconds. */
+  due_at?: number;
+}
+
+export interface SanctionHistoryRequest {
+  case_id: number;
+  /** The cursor from the previous response. Omit it for the first page. */
+  cursor?: string;
+}
+
+export interface LiftSanctionRequest {
+  case_id: number;
+  request_id?: string;
+  sanction_id?: number;
+  /** The reason, which is added to the case as a note for staff. */
+  text?: string;
+}
+
+export type LiftSanctionResponse = Record<string, never>;
+
+/** SanctionImposed is sent to a user who receives a sanction. It omits the statement. */
+export interface SanctionImposed {
+  sanction?: Sanction;
+}
+
+/** SanctionLifted is sent to a user when a sanction is undone, but not when it expires. It omits the statement. */
+export interface SanctionLifted {
+  sanction?: Sanction;
+}
+
+/**
+ * AccountLimitChanged is sent to a user when their first active LIMITED sanction starts, and when the last
+ * one ends.
+ */
+export interface AccountLimitChanged {
+  limited?: boolean;
 }
 
 export interface OpenSavedMessagesRequest {

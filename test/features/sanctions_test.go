@@ -1,0 +1,52 @@
+package features_test
+
+import (
+	"strings"
+	"testing"
+
+	"kith/actors/pb"
+)
+
+func TestSanctions_PushReachesSuspendedUser(t *testing.T) {
+	t.Parallel()
+	const decision = "|There is a moderation decision about your account or content"
+	p := newPushFixture(t)
+	p.run("bob", "Sanctions.Impose", `sanction {kind: SUSPENDED statement: "Spam"}`)
+	p.want("a suspension", decision)
+	id := p.run("bob", "Sanctions.List", "").(*pb.ListSanctionsResponse).Sanctions[0].Id
+	p.run("bob", "Sanctions.Appeal", `sanction_id: %d text: "No"`, id)
+	p.want("his own appeal")
+	p.run("bob", "Sanctions.MarkLifted", "sanction_id: %d", id)
+	p.want("a won appeal", decision, "|There is an update on your report or request")
+
+	p.run("bob", "Push.SetSettings", "settings {off: true}")
+	p.run("bob", "Sanctions.Impose", "sanction {kind: REMOVED}")
+	p.want("with notifications off")
+}
+
+func TestSanctions_TribeRemovalsAndTheirAppealsAreBounded(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	eve := s.SignUp("eve")
+	for i := range uint64(40) { // Staff impose the first.
+		removal := &pb.Sanction{Kind: pb.Sanction_REMOVED, TribeId: i, Statement: strings.Repeat("字", 4096)}
+		s.CallInternal(eve, "Sanctions.Impose", &pb.ImposeSanctionRequest{Sanction: removal})
+	}
+	var all []*pb.Sanction
+	for cursor := ""; all == nil || cursor != ""; {
+		page := do[*pb.ListSanctionsResponse](s, eve, "Sanctions.List", &pb.ListSanctionsRequest{Cursor: cursor})
+		if len(page.Sanctions) == 0 {
+			t.Fatal("got an empty page")
+		}
+		all, cursor = append(all, page.Sanctions...), page.Cursor
+	}
+	if len(all) != 26 || all[0].TribeId != 39 || all[25].TribeId != 0 {
+		t.Fatalf("got %d sanctions, want the latest 25 by tribes and then the one by staff", len(all))
+	}
+	for i, removal := range all {
+		_, err := s.Try(eve, "Sanctions.Appeal", &pb.AppealSanctionRequest{SanctionId: removal.Id, Text: "Why?"})
+		if got, want := err == nil, i < 10 || removal.TribeId == 0; got != want {
+			t.Errorf("appeal %d: error = %v, want success = %v", i, err, want)
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package server_test
+
+import (
+	"errors"
+	"testing"
+
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/gateway/client"
+	"kith/gateway/httpapi"
+	"kith/gateway/socket"
+)
+
+func TestSanctions_LimitAppliesOnEveryTransport(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, t.TempDir())
+	token, key := s.DeviceToken(t, "eve", "phone", 0), s.runKey(t, httpapi.KeysRequest{Create: "shop", Scopes: allScopes}, "")
+	var sessions []*client.Client
+	connect := func(url string) {
+		c, err := client.Dial(t.Context(), client.Config{URL: url, Token: token})
+		must(t, err)
+		t.Cleanup(c.Close)
+		sessions = append(sessions, c)
+	}
+	group := s.clientFor(t, "eve").call("Groups.Create", `{"request_id":"1","name":"Open","join_rule":"OPEN"}`).Field("conversation_id")
+	message := `{"conversation_id":` + group + `,"content":{"text":{"text":"hi"}}}`
+	wantEverywhere := func(status int, reason string) {
+		t.Helper()
+		// A reply precedes its events. Once another command on the user returns, they have been published.
+		s.Post(t, "Users.Create", `{"user_id":"eve"}`, bearer(key)...).Want(t, 200, "")
+		for _, credentials := range [][]string{bearer(token), bearer(token), bearer(key, "eve")} { // The second is cached.
+			s.Post(t, "Messages.Send", message, credentials...).Want(t, status, reason)
+		}
+		for i, c := range sessions {
+			refusal := &client.Error{}
+			if _, err := c.CallJSON(t.Context(), "Messages.Send", []byte(message)); err != nil && !errors.As(err, &refusal) || refusal.Reason != reason {
+				t.Errorf("session %d: error = %v, want reason %q", i, err, reason)
+			}
+		}
+	}
+	connect("ws://" + s.WebSocketAddr() + "/connection/websocket")
+	wantEverywhere(200, "")
+
+	eve := entity.UserCaller(s.Tenants.Named("demo").Number, "eve", "")
+	_, err := s.CallAs(eve, "Sanctions.Impose", &pb.ImposeSanctionRequest{Sanction: &pb.Sanction{Kind: pb.Sanction_LIMITED, CaseId: 1, Automated: true}})
+	must(t, err)
+	connect("tcp://" + s.Socket.Addr(socket.Stream).String())
+	wantEverywhere(403, "account_limited")
+
+	_, err = s.CallAs(eve, "Sanctions.MarkLifted", &pb.MarkSanctionLiftedRequest{DismissedCaseId: 1})
+	must(t, err)
+	wantEverywhere(200, "")
+}

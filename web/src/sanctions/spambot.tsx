@@ -1,0 +1,21 @@
+// The reserved username @spambot opens the account status.
+
+import { t } from '../i18n/all.ts';
+import { toSettings } from '../route.ts';
+import { GroupAvatar } from '../ui/avatar.tsx';
+import { closeSheet } from '../ui/sheet.tsx';
+
+export const isSpambot = (text: string) => /^@?spambot$/i.test(text.trim());
+
+/** SpambotRow is the search result for @spambot. */
+export const SpambotRow = () => (
+  <li>
+    <a class="named" href={toSettings('status')} data-item tabIndex={-1} onClick={closeSheet}>
+      <GroupAvatar group={{ name: t.settingsPages.status }} />
+      <div class="grow">
+        <p class="cut"><b>{t.settingsPages.status}</b></p>
+        <p class="small soft cut">@spambot</p>
+      </div>
+    </a>
+  </li>
+);

@@ -1,0 +1,11 @@
+import type { Sanction } from '../api/types.gen.ts';
+import { userResource } from '../store/resource.ts';
+
+/** ownSanctions is the first page of the user's sanctions, which starts with the active ones. */
+export const ownSanctions = userResource<readonly Sanction[]>({
+  key: 'sanctions',
+  first: [],
+  events: ['SanctionImposed', 'SanctionLifted', 'AccountLimitChanged'],
+  ask: async (call) => (await call('Sanctions.List', {})).sanctions ?? [],
+  after: (there) => there,
+});
