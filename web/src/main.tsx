@@ -20,6 +20,7 @@ import { Icon, Logo } from './ui/icons.tsx';
 import { closeMenu, Menu } from './ui/menu.tsx';
 import { Lazy } from './ui/lazy.tsx';
 import { closeSheet, SheetHost } from './ui/sheet.tsx';
+import { ownSanctions } from './sanctions/state.ts';
 import { StatusBanner, Toast } from './banner.tsx';
 import { guardFirstClick } from './ui/clickjacking.ts';
 import { Conversation } from './messages/conversation.tsx';
@@ -53,6 +54,7 @@ function App() {
   return (
     <>
       <StatusBanner />
+      {ownSanctions.value[0] && <Lazy load={() => import('./sanctions/notice.tsx')} what="SanctionNotice" quiet />}
       {ownShares.value.live?.length ? (
         <Lazy load={() => import('./location/banner.tsx')} what="LiveBanner" quiet />
       ) : null}

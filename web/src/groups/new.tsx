@@ -2,6 +2,7 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import { call, connected, type ApiError } from '../api/socket.ts';
+import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
 import { openDirect, openSoon } from '../dialogs/direct.ts';
 import { deviceState } from '../encryption/state.ts';
 import { Icon } from '../ui/icons.tsx';
@@ -43,6 +44,7 @@ function People({ chosen, next }: { chosen: Signal<readonly string[]>; next: () 
   const link = parseGroupLink(sought.value);
   const { chats } = usePublicSuggestions(link || chosen.value.length ? '' : sought.value);
   const publicRows = chats.map((chat) => <PublicChatRow key={chat.conversation_id} chat={chat} />);
+  if (isSpambot(sought.value)) publicRows.unshift(<SpambotRow key="spambot" />);
   const only = chosen.value.length === 1 ? chosen.value[0] : undefined;
   const leave = (act: () => void) => () => {
     closeSheet();

@@ -9,13 +9,14 @@ import { randomId } from '../api/session.ts';
 import type { GetTermsResponse } from '../api/types.gen.ts';
 import { signOut } from '../profiles/storage.tsx';
 import { language, formatDateTime, t } from '../i18n/all.ts';
+import { Lazy } from '../ui/lazy.tsx';
 import { DataExportOverHttp } from './data-export.tsx';
 import { AcceptTerms } from './terms.tsx';
 import { strings } from './strings.ts';
 
 /** A required step, with the data for its screen. */
 type Step =
-  | { is: 'BE_REINSTATED'; reason: string; runBy: string }
+  | { is: 'BE_REINSTATED'; runBy: string }
   | { is: 'DECLARE_AGE'; country: boolean }
   | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number; runBy: string }
   | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse }
@@ -27,12 +28,11 @@ async function next(): Promise<Step | undefined> {
   const {
     requirements: [is] = [],
     account_ends_at = 0,
-    suspended_for = '',
     run_by: runBy = '',
   } = await httpCall('Devices.Requirements', {});
   switch (is) {
     case 'BE_REINSTATED':
-      return { is, runBy, reason: suspended_for };
+      return { is, runBy };
     case 'KEEP_ACCOUNT':
       return { is, until: account_ends_at };
     case 'DECLARE_AGE':
@@ -84,9 +84,11 @@ export function RequiredSteps() {
       {step?.is === 'BE_REINSTATED' && (
         <>
           <h1>{strings.suspended}</h1>
-          <p class="soft" dir="auto">
-            {step.reason}
-          </p>
+          <Lazy
+            load={() => import('../sanctions/status.tsx')}
+            what="SuspendedAccount"
+            props={{ onReinstated: () => go(Promise.resolve()) }}
+          />
           {runBy}
           {again}
         </>

@@ -38,6 +38,7 @@ const notifications = () => import('../push/settings.tsx');
 const Notifications = () => <Lazy load={notifications} what="Notifications" />;
 const NotificationPreview = () => <Lazy load={notifications} what="NotificationPreview" quiet />;
 const InviteFriends = () => <Lazy load={() => import('../people/invite-friends.tsx')} what="InviteFriends" />;
+const AccountStatus = () => <Lazy load={() => import('../sanctions/status.tsx')} what="AccountStatus" />;
 const Help = () => <Lazy load={() => import('../cases/help.tsx')} what="Help" />;
 const Assistants = () => <Lazy load={() => import('../assistant/settings.tsx')} what="AssistantSettings" />;
 
@@ -59,6 +60,7 @@ const pages: Record<keyof typeof t.settingsPages, Page> = {
   keys: { icon: 'keyboard', page: Shortcuts },
   assistants: { icon: 'ask', page: Assistants },
   invite: { icon: 'share', page: InviteFriends },
+  status: { icon: 'flag', page: AccountStatus },
   help: { icon: 'chats', page: Help },
   terms: { icon: 'lock', page: Terms },
 };

@@ -3,7 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
-import { toChat, toPerson } from '../route.ts';
+import { isSpambot } from '../sanctions/spambot.tsx';
+import { toChat, toPerson, toSettings } from '../route.ts';
 import { Icon } from '../ui/icons.tsx';
 import { focusList, rovingTabIndex } from '../ui/keyboard.ts';
 import { t } from '../i18n/all.ts';
@@ -71,7 +72,8 @@ function UsernameRedirect({ username }: { username: string }) {
   const error = useSignal('');
   useEffect(() => {
     const here = location.hash;
-    if (connected.value)
+    if (isSpambot(username)) location.replace(toSettings('status'));
+    else if (connected.value)
       call('Profiles.Find', { username }).then(
         ({ conversation_id, user_id }) => {
           if (location.hash === here) location.replace(conversation_id ? toChat(conversation_id) : toPerson(user_id));

@@ -57,6 +57,8 @@ function routeOf({ conversation_id, seq, post, tag, user_id }: PushPayload) {
   if (tag.startsWith('p:'))
     return user_id && tag !== 'p:follow-request' ? `#/people/${encodeURIComponent(user_id)}` : '#/people-activity';
   if (tag === 's:sign-in') return '#/settings/devices';
+  if (tag === 's:status') return '#/settings/status';
+  if (tag === 's:case') return '#/settings/help';
   if (tag === 's:export' || tag === 's:download') return '#/settings/terms';
   if (tag.startsWith('s:')) return '#/settings/security';
   if (post) return `#/t/${conversation_id}/${post}`;

@@ -22,15 +22,22 @@ export function SanctionCard({ sanction: s, children }: { sanction: Sanction; ch
       <header>
         <b class="grow">{title}</b>
         {(s.kind !== 'REMOVED' || s.state === 'LIFTED') && (
-          <span class={`chip ${label({ ACTIVE: 'bad', LIFTED: 'good' }, s.state)}`}>{label(strings.states, s.state)}</span>
+          <span class={`chip ${label({ ACTIVE: 'bad', LIFTED: 'good' }, s.state)}`}>
+            {label(strings.states, s.state)}
+          </span>
         )}
       </header>
       {s.statement && <blockquote dir="auto">{s.statement}</blockquote>}
       <dl class="small">
         <Fact name={strings.rule} value={label(common.reasons, s.rule)} />
-        <Fact name={s.content_removed ? strings.removed : strings.concerns} value={joinLabels(label(common.subjects, s.subject), place)} />
+        <Fact
+          name={s.content_removed ? strings.removed : strings.concerns}
+          value={joinLabels(label(common.subjects, s.subject), place)}
+        />
         <Fact name={strings.decided} value={joinLabels(formatDateTime(s.at!), decider)} />
-        {s.state === 'ACTIVE' && <Fact name={strings.ends} value={s.until ? formatDateTime(s.until) : strings.indefinite} />}
+        {s.state === 'ACTIVE' && (
+          <Fact name={strings.ends} value={s.until ? formatDateTime(s.until) : strings.indefinite} />
+        )}
       </dl>
       {children}
     </article>
@@ -68,13 +75,25 @@ export function ReasonSheet({ title, field, hint, action, send, onSent }: Reason
     <Sheet title={title}>
       <form onSubmit={submit}>
         <div class="form">
-          <TextArea label={field} rows={5} required value={text.value} set={(value) => { text.value = value; }} />
+          <TextArea
+            label={field}
+            rows={5}
+            required
+            value={text.value}
+            set={(value) => {
+              text.value = value;
+            }}
+          />
           <p class="small soft">{hint}</p>
           {error}
         </div>
         <footer class="ends">
-          <button type="button" class="button" onClick={closeSheet}>{t.cancel}</button>
-          <button class="button main" aria-disabled={busy}>{action}</button>
+          <button type="button" class="button" onClick={closeSheet}>
+            {t.cancel}
+          </button>
+          <button class="button main" aria-disabled={busy}>
+            {action}
+          </button>
         </footer>
       </form>
     </Sheet>

@@ -47,14 +47,26 @@ const Fields = ({ case: c, decision: d, set }: OutcomeFieldsProps) => (
         set={(duration_hours) => set({ duration_hours })}
       />
     )}
-    <Select name={strings.rule} now={d.rule!} among={Object.entries(common.reasons) as [CaseReason, string][]} set={(rule) => set({ rule })} />
-    {isRemovable(c) && <Switch name={strings.removeContent} on={d.remove_content} set={(remove_content) => set({ remove_content })} />}
+    <Select
+      name={strings.rule}
+      now={d.rule!}
+      among={Object.entries(common.reasons) as [CaseReason, string][]}
+      set={(rule) => set({ rule })}
+    />
+    {isRemovable(c) && (
+      <Switch name={strings.removeContent} on={d.remove_content} set={(remove_content) => set({ remove_content })} />
+    )}
   </ul>
 );
 
 const Details = ({ decision: d }: OutcomeDetailsProps) => (
   <p class="small soft">
-    {joinLabels(label(strings.kinds, d.sanction), formatHours(d.duration_hours), label(common.reasons, d.rule), d.remove_content && strings.kinds.REMOVED)}
+    {joinLabels(
+      label(strings.kinds, d.sanction),
+      formatHours(d.duration_hours),
+      label(common.reasons, d.rule),
+      d.remove_content && strings.kinds.REMOVED,
+    )}
   </p>
 );
 

@@ -1,7 +1,9 @@
 // The banner for a limited account, or for a recent decision about the user's content.
 
-import { sharedStorage } from '../api/session.ts';
+import { signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 import { route, toSettings } from '../route.ts';
+import { autosave, load } from '../store/persist.ts';
 import { Icon } from '../ui/icons.tsx';
 import { ownSanctions } from './state.ts';
 import { strings } from './strings.ts';
@@ -10,16 +12,23 @@ import './sanctions.css';
 /** How long to announce a decision about content that the user has not viewed, in ms. */
 const noticePeriod = 7 * 86_400_000;
 
+const seenKey = 'seen-sanctions';
+/** seenThrough is the time of the newest sanction that the user has viewed on this device. */
+const seenThrough = signal((await load<number>(seenKey)).get(seenKey) ?? 0);
+autosave(seenKey, () => seenThrough.value);
+
 export function SanctionNotice() {
   const all = ownSanctions.value;
-  if (route.value.at === 'settings' && route.value.page === 'status') {
-    sharedStorage.sanctionsSeen = String(Math.max(...all.map((s) => s.at!)));
-    return null;
-  }
-  const since = Math.max(Number(sharedStorage.sanctionsSeen ?? 0), Date.now() - noticePeriod);
+  const viewing = route.value.at === 'settings' && route.value.page === 'status';
+  useEffect(() => {
+    if (viewing) seenThrough.value = Math.max(0, ...all.map((s) => s.at!));
+  }, [viewing, all]);
+  const since = Math.max(seenThrough.value, Date.now() - noticePeriod);
   const limited = all.some((s) => s.kind === 'LIMITED' && s.state === 'ACTIVE');
-  const unseen = all.some((s) => (s.kind === 'REMOVED' || s.kind === 'DELISTED') && s.state !== 'LIFTED' && s.at! > since);
-  if (!limited && !unseen) return null;
+  const unseen = all.some(
+    (s) => (s.kind === 'REMOVED' || s.kind === 'DELISTED') && s.state !== 'LIFTED' && s.at! > since,
+  );
+  if (viewing || !(limited || unseen)) return null;
   return (
     <p class="strip sanction-notice" role="status">
       <Icon name="warn" small />

@@ -27,7 +27,7 @@ export function SanctionsPanel(props: CasePanelProps) {
 
 function History({ case: c, reload, except }: CasePanelProps & { except?: number }) {
   const { list, more } = usePagedQuery(
-    (cursor) => call('Sanctions.History', { case_id: c.id, cursor }),
+    (cursor) => call('Sanctions.History', { case_id: c.id!, cursor }),
     (page) => page.sanctions,
     () => false,
     (s) => s.id,
@@ -40,7 +40,7 @@ function History({ case: c, reload, except }: CasePanelProps & { except?: number
         field={strings.liftField}
         hint={strings.liftHint}
         action={strings.lift}
-        send={(run, text) => run('Sanctions.Lift', { case_id: c.id, sanction_id, text })}
+        send={(run, text) => run('Sanctions.Lift', { case_id: c.id!, sanction_id, text })}
         onSent={() => {
           lifted.value = [...lifted.value, sanction_id];
           void reload();
@@ -56,10 +56,18 @@ function History({ case: c, reload, except }: CasePanelProps & { except?: number
       <h3>{strings.history}</h3>
       {sanctions.map((s) => (
         <SanctionCard key={s.id} sanction={s}>
-          {s.state !== 'LIFTED' && <button class="button little" onClick={() => lift(s.id!)}>{strings.lift}</button>}
+          {s.state !== 'LIFTED' && (
+            <button class="button little" onClick={() => lift(s.id!)}>
+              {strings.lift}
+            </button>
+          )}
         </SanctionCard>
       ))}
-      {list?.page.cursor && <button class="button" onClick={more}>{t.more}</button>}
+      {list?.page.cursor && (
+        <button class="button" onClick={more}>
+          {t.more}
+        </button>
+      )}
     </section>
   );
 }

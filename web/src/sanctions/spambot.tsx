@@ -13,7 +13,9 @@ export const SpambotRow = () => (
     <a class="named" href={toSettings('status')} data-item tabIndex={-1} onClick={closeSheet}>
       <GroupAvatar group={{ name: t.settingsPages.status }} />
       <div class="grow">
-        <p class="cut"><b>{t.settingsPages.status}</b></p>
+        <p class="cut">
+          <b>{t.settingsPages.status}</b>
+        </p>
         <p class="small soft cut">@spambot</p>
       </div>
     </a>

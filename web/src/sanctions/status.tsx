@@ -43,8 +43,14 @@ export function AccountStatus({ onReinstated }: { onReinstated?: () => void }) {
           </li>
         </Rows>
       )}
-      {list?.items.map((s) => <OwnSanction key={s.id} sanction={s} reload={again} />)}
-      {list?.page.cursor && <button class="button" onClick={more}>{t.more}</button>}
+      {list?.items.map((s) => (
+        <OwnSanction key={s.id} sanction={s} reload={again} />
+      ))}
+      {list?.page.cursor && (
+        <button class="button" onClick={more}>
+          {t.more}
+        </button>
+      )}
     </div>
   );
 }
@@ -65,14 +71,18 @@ function OwnSanction({ sanction: s, reload }: { sanction: Sanction; reload: () =
         field={strings.appealField}
         hint={strings.appealHint}
         action={strings.sendAppeal}
-        send={(run, text) => run('Sanctions.Appeal', { sanction_id: s.id, text })}
+        send={(run, text) => run('Sanctions.Appeal', { sanction_id: s.id!, text })}
         onSent={reload}
       />
     ));
   return (
     <SanctionCard sanction={s}>
       {s.state === 'ACTIVE' && <p class="small soft">{label(strings.effects, s.kind)}</p>}
-      {s.appealable && <button class="button main" onClick={appeal}>{strings.appeal}</button>}
+      {s.appealable && (
+        <button class="button main" onClick={appeal}>
+          {strings.appeal}
+        </button>
+      )}
       {s.appeal_state && (
         <button class="button" onClick={() => openOwnCase(s.id)}>
           {s.appeal_state === 'OPEN' ? strings.appealOpen : strings.viewAppeal}

@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { connected } from '../api/socket.ts';
+import { isSpambot, SpambotRow } from '../sanctions/spambot.tsx';
 import { throttled } from '../api/throttle.ts';
 import type { FoundConversation, FoundMessage } from '../api/types.gen.ts';
 import { directWith } from '../dialogs/direct.ts';
@@ -44,7 +45,15 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
     ({ conversation_id: id }) => !listed.has(id) && !dialog(id!)?.settings?.hidden,
   );
   const local = useLocalHits();
-  const n = (local?.length ?? 0) + above.length + others.length + places.length + publicChats.length + hits.length;
+  const spambot = isSpambot(searchText.value);
+  const n =
+    Number(spambot) +
+    (local?.length ?? 0) +
+    above.length +
+    others.length +
+    places.length +
+    publicChats.length +
+    hits.length;
   const done = Boolean(results.value) && !busy.value && !refused && Boolean(local);
   usePlace();
   useRecheck();
@@ -53,6 +62,7 @@ export function SearchResults({ above }: { above: readonly Dialog[] }) {
   if (!connected.value) return <Note icon="clock" says={strings.offline} />;
   return (
     <>
+      {spambot && <SpambotRow />}
       {others.length > 0 && <SectionHeading name={t.people} />}
       {others.map((id) => (
         <PersonResult key={id} id={id} />

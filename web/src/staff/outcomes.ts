@@ -2,6 +2,7 @@
 
 import type { ComponentType } from 'preact';
 import type { Case, CaseDecision, CaseDecisionOutcome } from '../api/types.gen.ts';
+import { sanctionForm } from '../sanctions/decision.tsx';
 import type { OutcomeDetailsProps, OutcomeFieldsProps } from '../cases/types.ts';
 
 interface OutcomeForm {
@@ -18,7 +19,7 @@ interface OutcomeForm {
 export const outcomes: Partial<Record<CaseDecisionOutcome, OutcomeForm>> = {
   DISMISS: { key: 'd' },
   REMOVE: { key: 'r', destructive: true },
-  SANCTION: { key: 's', destructive: true },
+  SANCTION: { key: 's', destructive: true, ...sanctionForm },
   UPHOLD: { key: 'u' },
   LIFT: { key: 'l' },
 

@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact';
 import type { CasePanelProps } from '../cases/types.ts';
+import { SanctionsPanel } from '../sanctions/panel.tsx';
 
 /** panels follow the history in a reviewer's view of a case. A panel returns null if it does not apply. */
-export const panels: ComponentType<CasePanelProps>[] = [];
+export const panels: ComponentType<CasePanelProps>[] = [SanctionsPanel];

@@ -70,15 +70,11 @@ function useSome<T>(all: readonly T[]) {
 }
 
 function Activity() {
-  const [{ value: removed }] = useQuery(
-    async () => unhidden((await call('Reports.Notices', {})).notices ?? []),
-    (event) => event.type === 'ContentRemoved',
-  );
   const [some, more] = useSome(unhidden(activity.value));
   const stranded = outbox.value.filter(
     (s) => s.refused && !dialog(s.request.conversation_id!),
   ) as OutboxItem<'Messages.Send'>[];
-  if (!some.length && !removed?.length && !stranded.length)
+  if (!some.length && !stranded.length)
     return <EmptyState icon="bell" title={strings.noActivity} says={strings.noActivitySays} />;
   return (
     <>
@@ -99,26 +95,6 @@ function Activity() {
         </ul>
       )}
       {more}
-      {Boolean(removed?.length) && (
-        <>
-          <h2>{strings.removedTitle}</h2>
-          <ul class="card rows lines">
-            {removed!.map((n, i) => (
-              <li key={i}>
-                <span class="grow">
-                  <b class="cut" dir="auto">
-                    {[strings.kinds[n.kind ?? 'POST'], dialog(n.conversation_id!)?.info?.name]
-                      .filter(Boolean)
-                      .join(' · ')}
-                  </b>
-                  <span class="small soft prosaic">{n.reason}</span>
-                </span>
-                <time class="small faint">{formatShortTime(n.at!)}</time>
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
     </>
   );
 }

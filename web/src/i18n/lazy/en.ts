@@ -55,6 +55,7 @@ export const en = {
   allSettings: 'All settings',
   backToSettings: 'Back to settings',
   settingsPages: {
+    status: 'Account status',
     help: 'Help and support',
     invite: 'Invite friends',
     profile: 'Profile',

@@ -45,6 +45,7 @@ export const ru: LazyStrings = {
   allSettings: 'Все настройки',
   backToSettings: 'Назад к настройкам',
   settingsPages: {
+    status: 'Статус аккаунта',
     help: 'Помощь и поддержка',
     invite: 'Пригласить друзей',
     profile: 'Профиль',

@@ -36,6 +36,7 @@ export const zh: LazyStrings = {
   allSettings: '所有设置',
   backToSettings: '返回设置',
   settingsPages: {
+    status: '账号状态',
     help: '帮助与客服',
     invite: '邀请好友',
     profile: '个人资料',

@@ -303,7 +303,6 @@ export const en = {
   },
   markAllRead: 'Mark all as read',
   formerTribe: 'A tribe you were in',
-  removedTitle: 'Removed by moderators',
   noFavourites: 'No favorites yet',
   noFavouritesSays: 'Star a post to save it here. Only you can see this list.',
   folder: 'Folder',

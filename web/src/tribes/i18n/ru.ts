@@ -295,7 +295,6 @@ export const ru: Strings = {
   },
   markAllRead: 'Прочитать все',
   formerTribe: 'Племя, в котором вы состояли',
-  removedTitle: 'Удалено модераторами',
   noFavourites: 'В избранном пусто',
   noFavouritesSays: 'Нажмите на звёздочку под записью, чтобы сохранить её. Список виден только вам.',
   folder: 'Папка',

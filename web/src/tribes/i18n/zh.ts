@@ -293,7 +293,6 @@ export const zh: Strings = {
   },
   markAllRead: '全部标为已读',
   formerTribe: '你曾加入的部落',
-  removedTitle: '被管理员删除的内容',
   noFavourites: '还没有收藏',
   noFavouritesSays: '点帖子下方的星标即可收藏。只有你能看到此列表。',
   folder: '收藏夹',
