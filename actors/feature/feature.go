@@ -7,6 +7,7 @@ import (
 	"kith/actors/feature/ages"
 	"kith/actors/feature/albums"
 	"kith/actors/feature/assistants"
+	"kith/actors/feature/automod"
 	"kith/actors/feature/backend"
 	"kith/actors/feature/browsing"
 	"kith/actors/feature/cases"
@@ -130,4 +131,5 @@ var All = []entity.Feature{
 	places.Feature,
 	nearby.Feature,
 	assistants.Feature,
+	automod.Feature,
 }

@@ -1457,8 +1457,46 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xd6\x03\xaa\xb6\x18\xc1\x03\n" +
-	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留Z\x0ekith/actors/pbb\x06proto3"
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xb0\x10\xaa\xb6\x18\xc1\x03\n" +
+	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18$\n" +
+	"\x06appeal\x1a\x12апелляция\"\x06申诉\xaa\xb6\x18$\n" +
+	"\aauditor\x1a\x0eаудитор\"\t审计员\xaa\xb6\x18#\n" +
+	"\x05cases\x1a\x12обращения\"\x06工单\xaa\xb6\x18D\n" +
+	"\vcorrect age\x1a'исправление возраста\"\f更正年龄\xaa\xb6\x18)\n" +
+	"\acorrect\x1a\x16исправление\"\x06更正\xaa\xb6\x18\"\n" +
+	"\bdecision\x1a\x0eрешение\"\x06决定\xaa\xb6\x18&\n" +
+	"\bdisclose\x1a\x12раскрытие\"\x06披露\xaa\xb6\x18&\n" +
+	"\adismiss\x1a\rбез мер\"\f不予处理\xaa\xb6\x18!\n" +
+	"\x05erase\x1a\x10стирание\"\x06清除\xaa\xb6\x180\n" +
+	"\bevidence\x1a\x1cдоказательство\"\x06证据\xaa\xb6\x18\"\n" +
+	"\x06export\x1a\x10выгрузка\"\x06导出\xaa\xb6\x18'\n" +
+	"\textension\x1a\x12продление\"\x06延期\xaa\xb6\x186\n" +
+	"\tfalse age\x1a\x1bложный возраст\"\f虚假年龄\xaa\xb6\x181\n" +
+	"\x04hold\x1a!сохранение данных\"\x06保全\xaa\xb6\x18*\n" +
+	"\bincident\x1a\x10инцидент\"\f安全事件\xaa\xb6\x182\n" +
+	"\x05legal\x1a\x1bзапрос властей\"\f法律命令\xaa\xb6\x18\x1c\n" +
+	"\x04lift\x1a\fотмена\"\x06撤销\xaa\xb6\x18*\n" +
+	"\tmoderator\x1a\x12модератор\"\t审核员\xaa\xb6\x18 \n" +
+	"\x04move\x1a\x10передача\"\x06转交\xaa\xb6\x18\x1e\n" +
+	"\x04note\x1a\x0eзаметка\"\x06备注\xaa\xb6\x18(\n" +
+	"\x06notify\x1a\x16уведомление\"\x06通知\xaa\xb6\x18%\n" +
+	"\aoutcome\x1a\x12результат\"\x06结果\xaa\xb6\x18G\n" +
+	"\bproposal\x1a'предложенное решение\"\x12待批准的决定\xaa\xb6\x18\x1c\n" +
+	"\x06refuse\x1a\n" +
+	"отказ\"\x06拒绝\xaa\xb6\x18)\n" +
+	"\trejection\x1a\x14отклонение\"\x06驳回\xaa\xb6\x18\"\n" +
+	"\x06remove\x1a\x10удаление\"\x06移除\xaa\xb6\x18\x1b\n" +
+	"\x05reply\x1a\n" +
+	"ответ\"\x06回复\xaa\xb6\x18\x1e\n" +
+	"\x06report\x1a\fжалоба\"\x06举报\xaa\xb6\x18C\n" +
+	"\brestrict\x1a)ограничение обработки\"\f限制处理\xaa\xb6\x184\n" +
+	"\x06rights\x1a\x1cправа на данные\"\f数据权利\xaa\xb6\x18\"\n" +
+	"\bsanction\x1a\x0eсанкция\"\x06处罚\xaa\xb6\x18/\n" +
+	"\bscraping\x1a\x15сбор данных\"\f抓取数据\xaa\xb6\x18!\n" +
+	"\asubject\x1a\x0eпредмет\"\x06对象\xaa\xb6\x18%\n" +
+	"\asupport\x1a\x12поддержка\"\x06客服\xaa\xb6\x189\n" +
+	"\x06uphold\x1a\x1eоставлено в силе\"\x0f维持原决定\xaa\xb6\x18(\n" +
+	"\x04user\x1a\x18пользователь\"\x06用户Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_trust_trust_proto_rawDescOnce sync.Once

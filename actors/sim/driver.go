@@ -74,6 +74,7 @@ func (d *driver) next() *entity.Call {
 		{70, d.planPublicChat}, {25, d.planMeetup}, {4, d.planRSVPs},
 		{50, d.planQuestion}, {1, d.planAnswer}, {60, d.planModelRead},
 		{200, d.planEncryptedGroup}, {200, d.planMailbox}, {300, d.planChannel},
+		{300, d.planSupportCase}, {600, d.planSpam}, {60, d.planSpamDecision},
 	} {
 		if len(d.planned) == 0 && d.oneIn(scenario.once) {
 			scenario.plan()

@@ -79,7 +79,7 @@ func (d *driver) checkErased() {
 		w.sweep()
 		w.advance(time.Minute)
 	}
-	w.settle()
+	d.closeStaffReports()
 	if w.failure == nil {
 		d.verify()
 		d.findCanary()

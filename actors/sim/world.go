@@ -82,6 +82,7 @@ func tenants() map[string]*policy.Policy {
 		all[name] = &p
 	}
 	policy.KeyOf("encounters").Set(all["east"], true)
+	policy.KeyOf("spam_auto_limit").Set(all["east"], true)
 	policy.KeyOf("checked").Set(all["west"], true)
 	policy.KeyOf("scanned").Set(all["west"], true)
 	policy.KeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)

@@ -214,6 +214,11 @@ type Tenant struct {
 	// Review configures moderation of assistant prompts and answers. Default: only the built-in self-harm
 	// rules.
 	Review moderation.Config `toml:"review"`
+	// ContentReview checks posts, comments and unencrypted messages after delivery, and opens a case for each
+	// match. Default: none.
+	ContentReview moderation.MessageConfig `toml:"content_review"`
+	// Calendar defines the business days for appeals and rights requests. Default: Monday to Friday in UTC.
+	Calendar Calendar `toml:"calendar"`
 }
 
 // KeyFiles holds the paths of a tenant's token verification keys. Relative paths are resolved against the

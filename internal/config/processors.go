@@ -32,6 +32,8 @@ func (c Config) Parties(tenant string) (all []processors.Party) {
 	}
 	add("review_moderation", processors.Moderation, t.Review.Moderation.URL)
 	add("review_webhook", processors.Reviewer, t.Review.Webhook.URL)
+	add("content_review_moderation", processors.ContentReview, t.ContentReview.Moderation.URL)
+	add("content_review_webhook", processors.ContentReview, t.ContentReview.Webhook.URL)
 	add(processors.TranslatorID, processors.Translator, t.Translator.URL)
 	add(processors.TranscriberID, processors.Transcriber, t.Transcriber.URL)
 	add("webhook", processors.Webhook, t.Webhook.URL)

@@ -174,6 +174,8 @@ func (c Config) checkTenants(k *checker) {
 		k.lines(key+".scanner.", t.Scanner.Validate())
 		k.lines(key+".push.", t.Push.Validate())
 		k.lines(key+".review.", t.Review.Validate())
+		k.lines(key+".content_review.", t.ContentReview.Config().Validate())
+		k.lines(key+".calendar.", t.Calendar.validate())
 	}
 }
 

@@ -67,6 +67,8 @@ func (n *Node) listServices(clockRight bool) []service {
 		{Mount: n.mountMailbox},
 		n.assistantService(),
 		n.translationService(),
+		n.contentReviewService(),
+		{Open: func() error { return n.Metrics.Register(&caseCollector{Node: n}) }},
 		n.previewService(),
 		{Open: n.openErasures, Run: func() { n.purger.run(n.Draining, n.Host.Deletions) }},
 		{Run: n.cleanUpDeletedTenants},

@@ -69,7 +69,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		return nil, errContactsBeingDeleted
 	}
 	var fresh []string
-	resp := &pb.ImportContactsResponse{}
+	resp, freshDigits := &pb.ImportContactsResponse{}, map[uint64]bool{}
 	for _, c := range req.Contacts {
 		digits, ok := phonenumber.ParseIn(c.PhoneNumber, req.CallingCode)
 		if !ok {
@@ -82,7 +82,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 		key := pb.ImportedContactKey{Number: tx.HashPhone(digits)}
 		row := user.AddressBook.Edit(tx, key)
 		if !user.AddressBook.Has(tx, key) {
-			fresh = append(fresh, key.Number)
+			fresh, freshDigits[digits] = append(fresh, key.Number), true
 		}
 		row.FirstName, row.LastName = c.FirstName, c.LastName
 		user.AddressBook.Put(tx, key, row)
@@ -94,6 +94,7 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	if err := chargeLookups(tx, book, len(fresh)); err != nil {
 		return nil, err
 	}
+	reportScraping(tx, freshDigits, int(book.Lookups))
 	if book.LookAt <= tx.Now().UnixMilli() {
 		scheduleRetry(tx, book)
 	}

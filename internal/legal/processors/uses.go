@@ -50,6 +50,9 @@ var (
 		key{"input", reviewed}, key{"model", impersonal})
 	Reviewer = declare(Moderation.title, Moderation.purpose,
 		key{"text", reviewed}, key{"strict", strict}, key{"direction", impersonal})
+	// ContentReview receives the same requests as Moderation or Reviewer, for other texts.
+	ContentReview = declare("Content review", "Checks posts, comments and unencrypted messages for prohibited content.",
+		key{"text", text})
 
 	Webhook = declare("The operator's app", "Receives activity from all chats.",
 		key{"event", events}, key{"user_id", account}, key{"conversation_id", where}, key{"in", where}, key{"hidden_from", hidden}, key{"tenant", impersonal})

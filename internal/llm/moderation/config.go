@@ -29,6 +29,28 @@ type Config struct {
 	Wait time.Duration `toml:"wait"`
 }
 
+// MessageConfig configures the review of posts and messages. The zero value turns it off.
+type MessageConfig struct {
+	// Rules maps category names to the words and patterns that open a case. A category named after the reason
+	// of a report, such as child_safety, gives the case that reason. Default: none.
+	Rules map[string]Rule `toml:"rules"`
+	// Moderation is an OpenAI-compatible server that implements /moderations. Default: none.
+	Moderation llm.Endpoint `toml:"moderation"`
+	// Webhook is an endpoint on the tenant's backend that receives a "content.review" request for each text.
+	// Default: none.
+	Webhook Webhook `toml:"webhook"`
+}
+
+// IsSet reports whether c has a rule or a remote reviewer.
+func (c *MessageConfig) IsSet() bool {
+	return len(c.Rules) > 0 || c.Moderation.URL != "" || c.Webhook.URL != ""
+}
+
+// Config returns the settings for a Reviewer that leaves retries to its caller.
+func (c *MessageConfig) Config() Config {
+	return Config{Rules: c.Rules, Moderation: c.Moderation, Webhook: c.Webhook, WhenDown: whenDownRefuse}
+}
+
 // A Rule blocks one category of content.
 type Rule struct {
 	// Words lists whole words and phrases to block. A trailing * matches any suffix. Matching ignores

@@ -1,4 +1,5 @@
-// Package moderation checks questions before they reach a model, and answers before they reach a user.
+// Package moderation checks questions before they reach a model, and answers before they reach a user. It
+// also checks messages for package automod.
 //
 // Each text is checked by the tenant's rules, then by its moderation endpoint, and then by its webhook.
 // Moderation fails closed: any response other than a clear verdict is treated as an outage. Errors and
@@ -43,12 +44,13 @@ type Reviewer struct {
 	precondition func() error  // see WithPrecondition; may be nil
 }
 
-// A direction indicates whether a text is a user's question or a model's answer.
+// A direction indicates whether a text is a user's question, a model's answer or a message between users.
 type direction string
 
 const (
 	question direction = "question"
 	answer   direction = "answer"
+	message  direction = "message"
 )
 
 // sharedBuiltIn returns the rules of all tenants that have none of their own.
@@ -108,6 +110,11 @@ func (r *Reviewer) Question(ctx context.Context, text string, strict bool) (Verd
 // WholeAnswer is like Question, but reviews a model's complete answer.
 func (r *Reviewer) WholeAnswer(ctx context.Context, text string, strict bool) (Verdict, error) {
 	return r.whole(ctx, answer, text, strict)
+}
+
+// Message is like Question, but reviews a post or a message to other users.
+func (r *Reviewer) Message(ctx context.Context, text string) (Verdict, error) {
+	return r.whole(ctx, message, text, false)
 }
 
 func (r *Reviewer) whole(ctx context.Context, way direction, text string, strict bool) (Verdict, error) {

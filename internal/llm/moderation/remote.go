@@ -174,8 +174,11 @@ func (w *webhook) review(ctx context.Context, q remoteRequest) (Verdict, error) 
 }
 
 func (w *webhook) post(ctx context.Context, q remoteRequest) ([]byte, error) {
-	now := time.Now()
-	body, err := json.Marshal(map[string]any{"type": "assistant.review", "timestamp": now.UTC().Truncate(time.Millisecond), "data": q})
+	now, kind := time.Now(), "assistant.review"
+	if q.Direction == message {
+		kind = "content.review"
+	}
+	body, err := json.Marshal(map[string]any{"type": kind, "timestamp": now.UTC().Truncate(time.Millisecond), "data": q})
 	if err = errors.Join(err, processors.Reviewer.Admit(q)); err != nil {
 		return nil, err
 	}

@@ -261,6 +261,10 @@ export interface Methods {
    * security log.
    */
   'Assistants.Audit': [AuditUsageRequest, ListUsageResponse];
+  /** Grant replaces a user's roles. */
+  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
+  /** Roles returns the roles that the caller can use. */
+  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
   /**
    * Create creates a user, even if sign-up is closed. If the user already exists, it changes nothing and
    * returns `created` as false.
@@ -303,10 +307,6 @@ export interface Methods {
   'Browsing.Pause': [PauseBrowsingRequest, PauseBrowsingResponse];
   /** Delete removes one entry from the caller's history, or clears the history. */
   'Browsing.Delete': [DeleteBrowsedRequest, DeleteBrowsedResponse];
-  /** Grant replaces a user's roles. */
-  'Staff.Grant': [GrantStaffRolesRequest, GrantStaffRolesResponse];
-  /** Roles returns the roles that the caller can use. */
-  'Staff.Roles': [StaffRolesRequest, StaffRolesResponse];
   /**
    * Open opens a support or rights request for the caller. Privacy staff can also open a rights request for
    * another user, a legal case or an incident. To report abuse, use Reports.Send.
@@ -1947,10 +1947,10 @@ export type Query =
   | 'Assistants.Receipt'
   | 'Assistants.Grants'
   | 'Assistants.Usage'
+  | 'Staff.Roles'
   | 'Users.Get'
   | 'Favourites.List'
   | 'Browsing.List'
-  | 'Staff.Roles'
   | 'Cases.Get'
   | 'Cases.Mine'
   | 'Cases.List'
@@ -2094,9 +2094,9 @@ export interface Events {
   AnswerChunk: AnswerChunk;
   AnswerEnded: AnswerEnded;
   GrantsChanged: GrantsChanged;
-  FavouritesChanged: FavouritesChanged;
   CaseQueued: CaseQueued;
   CaseDeadlineAlert: CaseDeadlineAlert;
+  FavouritesChanged: FavouritesChanged;
   CaseUpdated: CaseUpdated;
   ChannelCreated: ChannelCreated;
   SubscriberLeft: SubscriberLeft;
@@ -3995,125 +3995,16 @@ export interface UseItem {
   texts?: UseTexts;
 }
 
-export interface CreateUserRequest {
-  user_id: string;
-}
-
-export interface CreateUserResponse {
-  created?: boolean;
-}
-
-export interface GetUserRequest {
-  user_id: string;
-}
-
-export interface GetUserResponse {
-  /** Unix milliseconds. */
-  created_at?: number;
-  online?: boolean;
-  /** The reason for the suspension. Empty if the user is not suspended. */
-  suspended_for?: string;
-}
-
-export interface SuspendUserRequest {
-  request_id?: string;
-  user_id: string;
-  /** Shown to the suspended user. */
-  reason?: string;
-}
-
-export type SuspendUserResponse = Record<string, never>;
-
-export interface ReinstateUserRequest {
-  request_id?: string;
-  user_id: string;
-}
-
-export type ReinstateUserResponse = Record<string, never>;
-
-export interface UserTokenRequest {
-  user_id?: string;
-  device_id?: string;
-  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
-  expires_in?: number;
-}
-
-export interface UserTokenResponse {
-  access_token?: string;
-}
-
-export interface SetFavouriteRequest {
-  request_id?: string;
-  conversation_id?: number;
-  seq?: number;
-  /** True adds or moves the favorite, and false removes it. */
-  on?: boolean;
-  /** An optional folder name of up to 32 characters. */
-  folder?: string;
-}
-
-export type SetFavouriteResponse = Record<string, never>;
-
-export type ListFavouritesRequest = Record<string, never>;
-
-export interface ListFavouritesResponse {
-  favourites?: Favourite[];
-}
-
-export interface RecordBrowsingRequest {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-}
-
-export type RecordBrowsingResponse = Record<string, never>;
-
-export type ListBrowsedRequest = Record<string, never>;
-
-export interface ListBrowsedResponse {
-  records?: BrowsingRecord[];
-  paused?: boolean;
-}
-
-export interface PauseBrowsingRequest {
-  request_id?: string;
-  paused?: boolean;
-}
-
-export type PauseBrowsingResponse = Record<string, never>;
-
-export interface DeleteBrowsedRequest {
-  conversation_id?: number;
-  seq?: number;
-  /** Delete all records; the other fields are ignored. */
-  all?: boolean;
-}
-
-export type DeleteBrowsedResponse = Record<string, never>;
-
-/**
- * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
- * Favourites.List to get the new state.
- */
-export type FavouritesChanged = Record<string, never>;
-
-/** A Favourite is a reference to a post that the user has saved. */
-export interface Favourite {
-  conversation_id?: number;
-  seq?: number;
-  /** Unix milliseconds. */
-  at?: number;
-  folder?: string;
-}
-
-/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
-export interface BrowsingRecord {
-  conversation_id?: number;
-  /** The seq of the post, or zero for the tribe or page itself. */
-  seq?: number;
-  /** The time of the most recent view, in Unix milliseconds. */
-  at?: number;
-}
+export type SanctionKind =
+  | 'KIND_UNSPECIFIED'
+  /** The user cannot contact strangers or write in public places. */
+  | 'LIMITED'
+  /** The user can only use cases, export their data and delete their account. */
+  | 'SUSPENDED'
+  /** The user's content was deleted. */
+  | 'REMOVED'
+  /** The user's tribe, channel, group or page is no longer public. */
+  | 'DELISTED';
 
 export interface GrantStaffRolesRequest {
   request_id?: string;
@@ -4141,17 +4032,6 @@ export type StaffMemberRole =
   | 'AUDITOR'
   /** Grants roles. */
   | 'ADMIN';
-
-export type SanctionKind =
-  | 'KIND_UNSPECIFIED'
-  /** The user cannot contact strangers or write in public places. */
-  | 'LIMITED'
-  /** The user can only use cases, export their data and delete their account. */
-  | 'SUSPENDED'
-  /** The user's content was deleted. */
-  | 'REMOVED'
-  /** The user's tribe, channel, group or page is no longer public. */
-  | 'DELISTED';
 
 export type CaseKind =
   | 'KIND_UNSPECIFIED'
@@ -4383,6 +4263,126 @@ export interface CaseDeadlineAlert {
   level?: CaseDeadlineAlertLevel;
   /** Unix milliseconds. */
   due_at?: number;
+}
+
+export interface CreateUserRequest {
+  user_id: string;
+}
+
+export interface CreateUserResponse {
+  created?: boolean;
+}
+
+export interface GetUserRequest {
+  user_id: string;
+}
+
+export interface GetUserResponse {
+  /** Unix milliseconds. */
+  created_at?: number;
+  online?: boolean;
+  /** The reason for the suspension. Empty if the user is not suspended. */
+  suspended_for?: string;
+}
+
+export interface SuspendUserRequest {
+  request_id?: string;
+  user_id: string;
+  /** Shown to the suspended user. */
+  reason?: string;
+}
+
+export type SuspendUserResponse = Record<string, never>;
+
+export interface ReinstateUserRequest {
+  request_id?: string;
+  user_id: string;
+}
+
+export type ReinstateUserResponse = Record<string, never>;
+
+export interface UserTokenRequest {
+  user_id?: string;
+  device_id?: string;
+  /** The token's lifetime in seconds, up to one day. Defaults to `access_token_ttl`. */
+  expires_in?: number;
+}
+
+export interface UserTokenResponse {
+  access_token?: string;
+}
+
+export interface SetFavouriteRequest {
+  request_id?: string;
+  conversation_id?: number;
+  seq?: number;
+  /** True adds or moves the favorite, and false removes it. */
+  on?: boolean;
+  /** An optional folder name of up to 32 characters. */
+  folder?: string;
+}
+
+export type SetFavouriteResponse = Record<string, never>;
+
+export type ListFavouritesRequest = Record<string, never>;
+
+export interface ListFavouritesResponse {
+  favourites?: Favourite[];
+}
+
+export interface RecordBrowsingRequest {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+}
+
+export type RecordBrowsingResponse = Record<string, never>;
+
+export type ListBrowsedRequest = Record<string, never>;
+
+export interface ListBrowsedResponse {
+  records?: BrowsingRecord[];
+  paused?: boolean;
+}
+
+export interface PauseBrowsingRequest {
+  request_id?: string;
+  paused?: boolean;
+}
+
+export type PauseBrowsingResponse = Record<string, never>;
+
+export interface DeleteBrowsedRequest {
+  conversation_id?: number;
+  seq?: number;
+  /** Delete all records; the other fields are ignored. */
+  all?: boolean;
+}
+
+export type DeleteBrowsedResponse = Record<string, never>;
+
+/**
+ * FavouritesChanged is sent to the user's devices when a favorite is added, moved or removed. Call
+ * Favourites.List to get the new state.
+ */
+export type FavouritesChanged = Record<string, never>;
+
+/** A Favourite is a reference to a post that the user has saved. */
+export interface Favourite {
+  conversation_id?: number;
+  seq?: number;
+  /** Unix milliseconds. */
+  at?: number;
+  folder?: string;
+}
+
+/** A BrowsingRecord is a reference to a post or tribe that the user has viewed. */
+export interface BrowsingRecord {
+  conversation_id?: number;
+  /** The seq of the post, or zero for the tribe or page itself. */
+  seq?: number;
+  /** The time of the most recent view, in Unix milliseconds. */
+  at?: number;
 }
 
 export interface OpenCaseRequest {
