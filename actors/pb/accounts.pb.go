@@ -1554,7 +1554,7 @@ func (x *AccountIdle) GetErasedAt() int64 {
 // the user's other rows refers to that entity.
 type DataLocation struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	GrantsPrivilege bool                   `protobuf:"varint,1,opt,name=grants_privilege,json=grantsPrivilege,proto3" json:"grants_privilege,omitempty"` // The other user is this user's contact, allowed privacy exception or FalseAgeAdult.
+	GrantsPrivilege bool                   `protobuf:"varint,1,opt,name=grants_privilege,json=grantsPrivilege,proto3" json:"grants_privilege,omitempty"` // The other user is this user's contact or allowed privacy exception.
 	HasPrivilege    bool                   `protobuf:"varint,2,opt,name=has_privilege,json=hasPrivilege,proto3" json:"has_privilege,omitempty"`          // The other user's row has grants_privilege set for this user.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

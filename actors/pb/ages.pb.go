@@ -230,15 +230,12 @@ func (*GetAgeRequest) Descriptor() ([]byte, []int) {
 }
 
 type GetAgeResponse struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	Asked        bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // True if the tenant asks for ages. Otherwise Declare fails.
-	Band         AgeBand                `protobuf:"varint,2,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	RefusedUntil int64                  `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"` // As in DeclareAgeResponse.
-	CountryAsked bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // True if Declare requires a country.
-	// If the account is frozen pending an age review, the time at which it unfreezes automatically, in Unix
-	// milliseconds; otherwise zero.
-	FrozenUntil   int64 `protobuf:"varint,5,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"`
-	Guardians     bool  `protobuf:"varint,6,opt,name=guardians,proto3" json:"guardians,omitempty"` // True if the tenant requires guardians for users below a certain age.
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Asked         bool                   `protobuf:"varint,1,opt,name=asked,proto3" json:"asked,omitempty"` // True if the tenant asks for ages. Otherwise Declare fails.
+	Band          AgeBand                `protobuf:"varint,2,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
+	RefusedUntil  int64                  `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"` // As in DeclareAgeResponse.
+	CountryAsked  bool                   `protobuf:"varint,4,opt,name=country_asked,json=countryAsked,proto3" json:"country_asked,omitempty"` // True if Declare requires a country.
+	Guardians     bool                   `protobuf:"varint,6,opt,name=guardians,proto3" json:"guardians,omitempty"`                           // True if the tenant requires guardians for users below a certain age.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,13 +298,6 @@ func (x *GetAgeResponse) GetCountryAsked() bool {
 	return false
 }
 
-func (x *GetAgeResponse) GetFrozenUntil() int64 {
-	if x != nil {
-		return x.FrozenUntil
-	}
-	return 0
-}
-
 func (x *GetAgeResponse) GetGuardians() bool {
 	if x != nil {
 		return x.Guardians
@@ -319,7 +309,7 @@ type ReportAgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Why the caller believes the user is underage. Visible only to the operator.
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Why the caller believes the age is false. Visible only to staff.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -411,28 +401,27 @@ func (*ReportAgeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{5}
 }
 
-type ListAgeReportedRequest struct {
+type ReviewAgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor from the previous page. Empty for the first page.
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`  // The page size. Defaults to the policy's maximum.
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListAgeReportedRequest) Reset() {
-	*x = ListAgeReportedRequest{}
+func (x *ReviewAgeRequest) Reset() {
+	*x = ReviewAgeRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListAgeReportedRequest) String() string {
+func (x *ReviewAgeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListAgeReportedRequest) ProtoMessage() {}
+func (*ReviewAgeRequest) ProtoMessage() {}
 
-func (x *ListAgeReportedRequest) ProtoReflect() protoreflect.Message {
+func (x *ReviewAgeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -444,47 +433,40 @@ func (x *ListAgeReportedRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListAgeReportedRequest.ProtoReflect.Descriptor instead.
-func (*ListAgeReportedRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReviewAgeRequest.ProtoReflect.Descriptor instead.
+func (*ReviewAgeRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *ListAgeReportedRequest) GetCursor() string {
+func (x *ReviewAgeRequest) GetCaseId() uint64 {
 	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *ListAgeReportedRequest) GetLimit() uint32 {
-	if x != nil {
-		return x.Limit
+		return x.CaseId
 	}
 	return 0
 }
 
-type ListAgeReportedResponse struct {
+type ReviewAgeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	People        []*AgeCaseItem         `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"` // Sorted by user number.
-	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // The cursor for the next page. Empty on the last page.
+	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"` // AGE_UNKNOWN if the user has entered no date, or was rejected as too young.
+	MinAge        uint32                 `protobuf:"varint,2,opt,name=min_age,json=minAge,proto3" json:"min_age,omitempty"`    // The tenant's `min_age`, in years.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListAgeReportedResponse) Reset() {
-	*x = ListAgeReportedResponse{}
+func (x *ReviewAgeResponse) Reset() {
+	*x = ReviewAgeResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListAgeReportedResponse) String() string {
+func (x *ReviewAgeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListAgeReportedResponse) ProtoMessage() {}
+func (*ReviewAgeResponse) ProtoMessage() {}
 
-func (x *ListAgeReportedResponse) ProtoReflect() protoreflect.Message {
+func (x *ReviewAgeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -496,143 +478,23 @@ func (x *ListAgeReportedResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListAgeReportedResponse.ProtoReflect.Descriptor instead.
-func (*ListAgeReportedResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReviewAgeResponse.ProtoReflect.Descriptor instead.
+func (*ReviewAgeResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *ListAgeReportedResponse) GetPeople() []*AgeCaseItem {
-	if x != nil {
-		return x.People
-	}
-	return nil
-}
-
-func (x *ListAgeReportedResponse) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-type AgeReportsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReportsRequest) Reset() {
-	*x = AgeReportsRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReportsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReportsRequest) ProtoMessage() {}
-
-func (x *AgeReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReportsRequest.ProtoReflect.Descriptor instead.
-func (*AgeReportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *AgeReportsRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-type AgeReportsResponse struct {
-	state         protoimpl.MessageState       `protogen:"open.v1"`
-	Band          AgeBand                      `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
-	Checked       bool                         `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`                            // True if the user's age was already reviewed with Correct or Dismiss.
-	FrozenUntil   int64                        `protobuf:"varint,3,opt,name=frozen_until,json=frozenUntil,proto3" json:"frozen_until,omitempty"` // As in GetAgeResponse.
-	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
-	Pending       bool                         `protobuf:"varint,5,opt,name=pending,proto3" json:"pending,omitempty"` // True if a review is pending, even if all reporters have since been erased.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReportsResponse) Reset() {
-	*x = AgeReportsResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReportsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReportsResponse) ProtoMessage() {}
-
-func (x *AgeReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReportsResponse.ProtoReflect.Descriptor instead.
-func (*AgeReportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *AgeReportsResponse) GetBand() AgeBand {
+func (x *ReviewAgeResponse) GetBand() AgeBand {
 	if x != nil {
 		return x.Band
 	}
 	return AgeBand_AGE_UNKNOWN
 }
 
-func (x *AgeReportsResponse) GetChecked() bool {
+func (x *ReviewAgeResponse) GetMinAge() uint32 {
 	if x != nil {
-		return x.Checked
-	}
-	return false
-}
-
-func (x *AgeReportsResponse) GetFrozenUntil() int64 {
-	if x != nil {
-		return x.FrozenUntil
+		return x.MinAge
 	}
 	return 0
-}
-
-func (x *AgeReportsResponse) GetReports() []*AgeReportsResponse_Report {
-	if x != nil {
-		return x.Reports
-	}
-	return nil
-}
-
-func (x *AgeReportsResponse) GetPending() bool {
-	if x != nil {
-		return x.Pending
-	}
-	return false
 }
 
 type CorrectAgeRequest struct {
@@ -650,7 +512,7 @@ type CorrectAgeRequest struct {
 
 func (x *CorrectAgeRequest) Reset() {
 	*x = CorrectAgeRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +524,7 @@ func (x *CorrectAgeRequest) String() string {
 func (*CorrectAgeRequest) ProtoMessage() {}
 
 func (x *CorrectAgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -675,7 +537,7 @@ func (x *CorrectAgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectAgeRequest.ProtoReflect.Descriptor instead.
 func (*CorrectAgeRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{10}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CorrectAgeRequest) GetRequestId() string {
@@ -722,7 +584,7 @@ type CorrectAgeResponse struct {
 
 func (x *CorrectAgeResponse) Reset() {
 	*x = CorrectAgeResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +596,7 @@ func (x *CorrectAgeResponse) String() string {
 func (*CorrectAgeResponse) ProtoMessage() {}
 
 func (x *CorrectAgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +609,7 @@ func (x *CorrectAgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectAgeResponse.ProtoReflect.Descriptor instead.
 func (*CorrectAgeResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{11}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CorrectAgeResponse) GetBand() AgeBand {
@@ -757,28 +619,114 @@ func (x *CorrectAgeResponse) GetBand() AgeBand {
 	return AgeBand_AGE_UNKNOWN
 }
 
-type DismissAgeReportsRequest struct {
+type AgeBandRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DismissAgeReportsRequest) Reset() {
-	*x = DismissAgeReportsRequest{}
+func (x *AgeBandRequest) Reset() {
+	*x = AgeBandRequest{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeBandRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeBandRequest) ProtoMessage() {}
+
+func (x *AgeBandRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeBandRequest.ProtoReflect.Descriptor instead.
+func (*AgeBandRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *AgeBandRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type AgeBandResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AgeBandResponse) Reset() {
+	*x = AgeBandResponse{}
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgeBandResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgeBandResponse) ProtoMessage() {}
+
+func (x *AgeBandResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgeBandResponse.ProtoReflect.Descriptor instead.
+func (*AgeBandResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AgeBandResponse) GetBand() AgeBand {
+	if x != nil {
+		return x.Band
+	}
+	return AgeBand_AGE_UNKNOWN
+}
+
+type EraseUnderageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseUnderageRequest) Reset() {
+	*x = EraseUnderageRequest{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DismissAgeReportsRequest) String() string {
+func (x *EraseUnderageRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DismissAgeReportsRequest) ProtoMessage() {}
+func (*EraseUnderageRequest) ProtoMessage() {}
 
-func (x *DismissAgeReportsRequest) ProtoReflect() protoreflect.Message {
+func (x *EraseUnderageRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -790,45 +738,31 @@ func (x *DismissAgeReportsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DismissAgeReportsRequest.ProtoReflect.Descriptor instead.
-func (*DismissAgeReportsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use EraseUnderageRequest.ProtoReflect.Descriptor instead.
+func (*EraseUnderageRequest) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *DismissAgeReportsRequest) GetRequestId() string {
-	if x != nil {
-		return x.RequestId
-	}
-	return ""
-}
-
-func (x *DismissAgeReportsRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-type DismissAgeReportsResponse struct {
+type EraseUnderageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DismissAgeReportsResponse) Reset() {
-	*x = DismissAgeReportsResponse{}
+func (x *EraseUnderageResponse) Reset() {
+	*x = EraseUnderageResponse{}
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DismissAgeReportsResponse) String() string {
+func (x *EraseUnderageResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DismissAgeReportsResponse) ProtoMessage() {}
+func (*EraseUnderageResponse) ProtoMessage() {}
 
-func (x *DismissAgeReportsResponse) ProtoReflect() protoreflect.Message {
+func (x *EraseUnderageResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_actors_feature_ages_ages_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -840,425 +774,9 @@ func (x *DismissAgeReportsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DismissAgeReportsResponse.ProtoReflect.Descriptor instead.
-func (*DismissAgeReportsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use EraseUnderageResponse.ProtoReflect.Descriptor instead.
+func (*EraseUnderageResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{13}
-}
-
-type ReceiveAgeReportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReceiveAgeReportRequest) Reset() {
-	*x = ReceiveAgeReportRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReceiveAgeReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReceiveAgeReportRequest) ProtoMessage() {}
-
-func (x *ReceiveAgeReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReceiveAgeReportRequest.ProtoReflect.Descriptor instead.
-func (*ReceiveAgeReportRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *ReceiveAgeReportRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-type ReceiveAgeReportResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReceiveAgeReportResponse) Reset() {
-	*x = ReceiveAgeReportResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReceiveAgeReportResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReceiveAgeReportResponse) ProtoMessage() {}
-
-func (x *ReceiveAgeReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReceiveAgeReportResponse.ProtoReflect.Descriptor instead.
-func (*ReceiveAgeReportResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{15}
-}
-
-type ExpireAgeReportsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ExpireAgeReportsRequest) Reset() {
-	*x = ExpireAgeReportsRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ExpireAgeReportsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ExpireAgeReportsRequest) ProtoMessage() {}
-
-func (x *ExpireAgeReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ExpireAgeReportsRequest.ProtoReflect.Descriptor instead.
-func (*ExpireAgeReportsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{16}
-}
-
-type ExpireAgeReportsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ExpireAgeReportsResponse) Reset() {
-	*x = ExpireAgeReportsResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ExpireAgeReportsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ExpireAgeReportsResponse) ProtoMessage() {}
-
-func (x *ExpireAgeReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ExpireAgeReportsResponse.ProtoReflect.Descriptor instead.
-func (*ExpireAgeReportsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{17}
-}
-
-type UpdateAgeQueueRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          uint64                 `protobuf:"varint,1,opt,name=user,proto3" json:"user,omitempty"`    // User number.
-	Person        *AgeCaseItem           `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // If absent, the user is removed from the queue.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UpdateAgeQueueRequest) Reset() {
-	*x = UpdateAgeQueueRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UpdateAgeQueueRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UpdateAgeQueueRequest) ProtoMessage() {}
-
-func (x *UpdateAgeQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UpdateAgeQueueRequest.ProtoReflect.Descriptor instead.
-func (*UpdateAgeQueueRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *UpdateAgeQueueRequest) GetUser() uint64 {
-	if x != nil {
-		return x.User
-	}
-	return 0
-}
-
-func (x *UpdateAgeQueueRequest) GetPerson() *AgeCaseItem {
-	if x != nil {
-		return x.Person
-	}
-	return nil
-}
-
-type UpdateAgeQueueResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *UpdateAgeQueueResponse) Reset() {
-	*x = UpdateAgeQueueResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *UpdateAgeQueueResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*UpdateAgeQueueResponse) ProtoMessage() {}
-
-func (x *UpdateAgeQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use UpdateAgeQueueResponse.ProtoReflect.Descriptor instead.
-func (*UpdateAgeQueueResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{19}
-}
-
-type AgeReportTextRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	About         uint64                 `protobuf:"varint,2,opt,name=about,proto3" json:"about,omitempty"` // User number.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReportTextRequest) Reset() {
-	*x = AgeReportTextRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReportTextRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReportTextRequest) ProtoMessage() {}
-
-func (x *AgeReportTextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReportTextRequest.ProtoReflect.Descriptor instead.
-func (*AgeReportTextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *AgeReportTextRequest) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *AgeReportTextRequest) GetAbout() uint64 {
-	if x != nil {
-		return x.About
-	}
-	return 0
-}
-
-type AgeReportTextResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReportTextResponse) Reset() {
-	*x = AgeReportTextResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReportTextResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReportTextResponse) ProtoMessage() {}
-
-func (x *AgeReportTextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReportTextResponse.ProtoReflect.Descriptor instead.
-func (*AgeReportTextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{21}
-}
-
-func (x *AgeReportTextResponse) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-type DeleteAgeReportTextRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	About         uint64                 `protobuf:"varint,1,opt,name=about,proto3" json:"about,omitempty"` // User number.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DeleteAgeReportTextRequest) Reset() {
-	*x = DeleteAgeReportTextRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeleteAgeReportTextRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeleteAgeReportTextRequest) ProtoMessage() {}
-
-func (x *DeleteAgeReportTextRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeleteAgeReportTextRequest.ProtoReflect.Descriptor instead.
-func (*DeleteAgeReportTextRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{22}
-}
-
-func (x *DeleteAgeReportTextRequest) GetAbout() uint64 {
-	if x != nil {
-		return x.About
-	}
-	return 0
-}
-
-type DeleteAgeReportTextResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *DeleteAgeReportTextResponse) Reset() {
-	*x = DeleteAgeReportTextResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *DeleteAgeReportTextResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*DeleteAgeReportTextResponse) ProtoMessage() {}
-
-func (x *DeleteAgeReportTextResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use DeleteAgeReportTextResponse.ProtoReflect.Descriptor instead.
-func (*DeleteAgeReportTextResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{23}
 }
 
 type AdvanceAgeBandRequest struct {
@@ -1269,7 +787,7 @@ type AdvanceAgeBandRequest struct {
 
 func (x *AdvanceAgeBandRequest) Reset() {
 	*x = AdvanceAgeBandRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +799,7 @@ func (x *AdvanceAgeBandRequest) String() string {
 func (*AdvanceAgeBandRequest) ProtoMessage() {}
 
 func (x *AdvanceAgeBandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +812,7 @@ func (x *AdvanceAgeBandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceAgeBandRequest.ProtoReflect.Descriptor instead.
 func (*AdvanceAgeBandRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{14}
 }
 
 type AdvanceAgeBandResponse struct {
@@ -1305,7 +823,7 @@ type AdvanceAgeBandResponse struct {
 
 func (x *AdvanceAgeBandResponse) Reset() {
 	*x = AdvanceAgeBandResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +835,7 @@ func (x *AdvanceAgeBandResponse) String() string {
 func (*AdvanceAgeBandResponse) ProtoMessage() {}
 
 func (x *AdvanceAgeBandResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[25]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +848,7 @@ func (x *AdvanceAgeBandResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceAgeBandResponse.ProtoReflect.Descriptor instead.
 func (*AdvanceAgeBandResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{15}
 }
 
 type RefuseDeviceRequest struct {
@@ -1343,7 +861,7 @@ type RefuseDeviceRequest struct {
 
 func (x *RefuseDeviceRequest) Reset() {
 	*x = RefuseDeviceRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[26]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +873,7 @@ func (x *RefuseDeviceRequest) String() string {
 func (*RefuseDeviceRequest) ProtoMessage() {}
 
 func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[26]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +886,7 @@ func (x *RefuseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RefuseDeviceRequest) GetName() string {
@@ -1393,7 +911,7 @@ type RefuseDeviceResponse struct {
 
 func (x *RefuseDeviceResponse) Reset() {
 	*x = RefuseDeviceResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[27]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +923,7 @@ func (x *RefuseDeviceResponse) String() string {
 func (*RefuseDeviceResponse) ProtoMessage() {}
 
 func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[27]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +936,7 @@ func (x *RefuseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefuseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*RefuseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{17}
 }
 
 type DeviceRefusalRequest struct {
@@ -1430,7 +948,7 @@ type DeviceRefusalRequest struct {
 
 func (x *DeviceRefusalRequest) Reset() {
 	*x = DeviceRefusalRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[28]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +960,7 @@ func (x *DeviceRefusalRequest) String() string {
 func (*DeviceRefusalRequest) ProtoMessage() {}
 
 func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[28]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +973,7 @@ func (x *DeviceRefusalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalRequest.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceRefusalRequest) GetName() string {
@@ -1474,7 +992,7 @@ type DeviceRefusalResponse struct {
 
 func (x *DeviceRefusalResponse) Reset() {
 	*x = DeviceRefusalResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[29]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1004,7 @@ func (x *DeviceRefusalResponse) String() string {
 func (*DeviceRefusalResponse) ProtoMessage() {}
 
 func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[29]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1017,7 @@ func (x *DeviceRefusalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceRefusalResponse.ProtoReflect.Descriptor instead.
 func (*DeviceRefusalResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeviceRefusalResponse) GetUntil() int64 {
@@ -1519,7 +1037,7 @@ type RecheckRequest struct {
 
 func (x *RecheckRequest) Reset() {
 	*x = RecheckRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1049,7 @@ func (x *RecheckRequest) String() string {
 func (*RecheckRequest) ProtoMessage() {}
 
 func (x *RecheckRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[30]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1062,7 @@ func (x *RecheckRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckRequest.ProtoReflect.Descriptor instead.
 func (*RecheckRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecheckRequest) GetPeople() []string {
@@ -1569,7 +1087,7 @@ type RecheckResponse struct {
 
 func (x *RecheckResponse) Reset() {
 	*x = RecheckResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1099,7 @@ func (x *RecheckResponse) String() string {
 func (*RecheckResponse) ProtoMessage() {}
 
 func (x *RecheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[31]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,91 +1112,11 @@ func (x *RecheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecheckResponse.ProtoReflect.Descriptor instead.
 func (*RecheckResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{31}
-}
-
-type RecheckPrivilegesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecheckPrivilegesRequest) Reset() {
-	*x = RecheckPrivilegesRequest{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecheckPrivilegesRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecheckPrivilegesRequest) ProtoMessage() {}
-
-func (x *RecheckPrivilegesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecheckPrivilegesRequest.ProtoReflect.Descriptor instead.
-func (*RecheckPrivilegesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *RecheckPrivilegesRequest) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-type RecheckPrivilegesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecheckPrivilegesResponse) Reset() {
-	*x = RecheckPrivilegesResponse{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecheckPrivilegesResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecheckPrivilegesResponse) ProtoMessage() {}
-
-func (x *RecheckPrivilegesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[33]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecheckPrivilegesResponse.ProtoReflect.Descriptor instead.
-func (*RecheckPrivilegesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{21}
 }
 
 // AgeChanged is sent to a user's devices when their age band is declared, is corrected, or changes as they
-// get older. It is also sent when an adult is found to have posed as a minor.
+// get older.
 type AgeChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Band          AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
@@ -1689,7 +1127,7 @@ type AgeChanged struct {
 
 func (x *AgeChanged) Reset() {
 	*x = AgeChanged{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1701,7 +1139,7 @@ func (x *AgeChanged) String() string {
 func (*AgeChanged) ProtoMessage() {}
 
 func (x *AgeChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[34]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1714,7 +1152,7 @@ func (x *AgeChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeChanged.ProtoReflect.Descriptor instead.
 func (*AgeChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AgeChanged) GetBand() AgeBand {
@@ -1731,7 +1169,7 @@ func (x *AgeChanged) GetRechecked() bool {
 	return false
 }
 
-// An Age holds a user's age band and review state. The birth date is not stored.
+// An Age holds a user's age band. The birth date is not stored.
 type Age struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Band  AgeBand                `protobuf:"varint,1,opt,name=band,proto3,enum=kith.v1.AgeBand" json:"band,omitempty"`
@@ -1740,13 +1178,7 @@ type Age struct {
 	EndsAt int64 `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
 	// For an underage user, when they may enter a birth date again, in Unix milliseconds.
 	RefusedUntil int64 `protobuf:"varint,3,opt,name=refused_until,json=refusedUntil,proto3" json:"refused_until,omitempty"`
-	// True if the operator has reviewed the age. Reports can then no longer freeze the account.
-	Checked   bool `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
-	Corrected bool `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"`                  // True if the operator set the age. Tokens cannot override it.
-	WasFrozen bool `protobuf:"varint,6,opt,name=was_frozen,json=wasFrozen,proto3" json:"was_frozen,omitempty"` // Reports freeze an account only once.
-	// For an adult who used the server as a minor, the ends_at of their last band. It is used to detect a
-	// contradictory birth date later.
-	MinorUntil int64 `protobuf:"varint,7,opt,name=minor_until,json=minorUntil,proto3" json:"minor_until,omitempty"`
+	Corrected    bool  `protobuf:"varint,5,opt,name=corrected,proto3" json:"corrected,omitempty"` // True if staff or a server key set the age. Tokens cannot override it.
 	// When the server stopped treating the user as a minor, in Unix milliseconds; 0 if it has not.
 	AdultSince    int64 `protobuf:"varint,8,opt,name=adult_since,json=adultSince,proto3" json:"adult_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1755,7 +1187,7 @@ type Age struct {
 
 func (x *Age) Reset() {
 	*x = Age{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1199,7 @@ func (x *Age) String() string {
 func (*Age) ProtoMessage() {}
 
 func (x *Age) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[35]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1212,7 @@ func (x *Age) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Age.ProtoReflect.Descriptor instead.
 func (*Age) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Age) GetBand() AgeBand {
@@ -1804,13 +1236,6 @@ func (x *Age) GetRefusedUntil() int64 {
 	return 0
 }
 
-func (x *Age) GetChecked() bool {
-	if x != nil {
-		return x.Checked
-	}
-	return false
-}
-
 func (x *Age) GetCorrected() bool {
 	if x != nil {
 		return x.Corrected
@@ -1818,63 +1243,11 @@ func (x *Age) GetCorrected() bool {
 	return false
 }
 
-func (x *Age) GetWasFrozen() bool {
-	if x != nil {
-		return x.WasFrozen
-	}
-	return false
-}
-
-func (x *Age) GetMinorUntil() int64 {
-	if x != nil {
-		return x.MinorUntil
-	}
-	return 0
-}
-
 func (x *Age) GetAdultSince() int64 {
 	if x != nil {
 		return x.AdultSince
 	}
 	return 0
-}
-
-// A FalseAgeAdult marks an adult who posed as a minor and was connected to this user while this user was a
-// minor.
-type FalseAgeAdult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *FalseAgeAdult) Reset() {
-	*x = FalseAgeAdult{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *FalseAgeAdult) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*FalseAgeAdult) ProtoMessage() {}
-
-func (x *FalseAgeAdult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[36]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use FalseAgeAdult.ProtoReflect.Descriptor instead.
-func (*FalseAgeAdult) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{36}
 }
 
 // An AgeRefusal is a device's underage lockout. It does not identify the user who caused it.
@@ -1887,7 +1260,7 @@ type AgeRefusal struct {
 
 func (x *AgeRefusal) Reset() {
 	*x = AgeRefusal{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1899,7 +1272,7 @@ func (x *AgeRefusal) String() string {
 func (*AgeRefusal) ProtoMessage() {}
 
 func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[37]
+	mi := &file_actors_feature_ages_ages_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1912,7 +1285,7 @@ func (x *AgeRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgeRefusal.ProtoReflect.Descriptor instead.
 func (*AgeRefusal) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AgeRefusal) GetUntil() int64 {
@@ -1920,266 +1293,6 @@ func (x *AgeRefusal) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
-}
-
-// An AgeReport is this user's report that another user is underage.
-type AgeReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`        // Unix milliseconds.
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"` // Cleared when the report is closed.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReport) Reset() {
-	*x = AgeReport{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReport) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReport) ProtoMessage() {}
-
-func (x *AgeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[38]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReport.ProtoReflect.Descriptor instead.
-func (*AgeReport) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{38}
-}
-
-func (x *AgeReport) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *AgeReport) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *AgeReport) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-// An AgeCase lists the reports that this user is underage. It is excluded from the user's export, to
-// protect the reporters.
-type AgeCase struct {
-	state         protoimpl.MessageState       `protogen:"open.v1"`
-	Reports       []*AgeReportsResponse_Report `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"` // The reasons are omitted; each is stored with its reporter.
-	Until         int64                        `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`    // When the case expires if not reviewed, in Unix milliseconds.
-	Frozen        bool                         `protobuf:"varint,3,opt,name=frozen,proto3" json:"frozen,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeCase) Reset() {
-	*x = AgeCase{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeCase) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeCase) ProtoMessage() {}
-
-func (x *AgeCase) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[39]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeCase.ProtoReflect.Descriptor instead.
-func (*AgeCase) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{39}
-}
-
-func (x *AgeCase) GetReports() []*AgeReportsResponse_Report {
-	if x != nil {
-		return x.Reports
-	}
-	return nil
-}
-
-func (x *AgeCase) GetUntil() int64 {
-	if x != nil {
-		return x.Until
-	}
-	return 0
-}
-
-func (x *AgeCase) GetFrozen() bool {
-	if x != nil {
-		return x.Frozen
-	}
-	return false
-}
-
-// An AgeCaseItem is an entry in the tenant's queue of users who were reported as underage.
-type AgeCaseItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"` // The time of the first report, in Unix milliseconds.
-	Reports       uint32                 `protobuf:"varint,3,opt,name=reports,proto3" json:"reports,omitempty"`
-	Frozen        bool                   `protobuf:"varint,4,opt,name=frozen,proto3" json:"frozen,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeCaseItem) Reset() {
-	*x = AgeCaseItem{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeCaseItem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeCaseItem) ProtoMessage() {}
-
-func (x *AgeCaseItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[40]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeCaseItem.ProtoReflect.Descriptor instead.
-func (*AgeCaseItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{40}
-}
-
-func (x *AgeCaseItem) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *AgeCaseItem) GetSince() int64 {
-	if x != nil {
-		return x.Since
-	}
-	return 0
-}
-
-func (x *AgeCaseItem) GetReports() uint32 {
-	if x != nil {
-		return x.Reports
-	}
-	return 0
-}
-
-func (x *AgeCaseItem) GetFrozen() bool {
-	if x != nil {
-		return x.Frozen
-	}
-	return false
-}
-
-type AgeReportsResponse_Report struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The reporter.
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`                      // Unix milliseconds.
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Close         bool                   `protobuf:"varint,4,opt,name=close,proto3" json:"close,omitempty"` // True if the reporter is the user's friend, contact or guardian.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgeReportsResponse_Report) Reset() {
-	*x = AgeReportsResponse_Report{}
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[41]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgeReportsResponse_Report) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgeReportsResponse_Report) ProtoMessage() {}
-
-func (x *AgeReportsResponse_Report) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_ages_ages_proto_msgTypes[41]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgeReportsResponse_Report.ProtoReflect.Descriptor instead.
-func (*AgeReportsResponse_Report) Descriptor() ([]byte, []int) {
-	return file_actors_feature_ages_ages_proto_rawDescGZIP(), []int{9, 0}
-}
-
-func (x *AgeReportsResponse_Report) GetUserId() string {
-	if x != nil {
-		return x.UserId
-	}
-	return ""
-}
-
-func (x *AgeReportsResponse_Report) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
-func (x *AgeReportsResponse_Report) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *AgeReportsResponse_Report) GetClose() bool {
-	if x != nil {
-		return x.Close
-	}
-	return false
 }
 
 var File_actors_feature_ages_ages_proto protoreflect.FileDescriptor
@@ -2196,39 +1309,24 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x12DeclareAgeResponse\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x02 \x01(\x03R\frefusedUntil\"\x0f\n" +
-	"\rGetAgeRequest\"\xd7\x01\n" +
+	"\rGetAgeRequest\"\xba\x01\n" +
 	"\x0eGetAgeResponse\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12$\n" +
 	"\x04band\x18\x02 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12#\n" +
 	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12#\n" +
-	"\rcountry_asked\x18\x04 \x01(\bR\fcountryAsked\x12!\n" +
-	"\ffrozen_until\x18\x05 \x01(\x03R\vfrozenUntil\x12\x1c\n" +
-	"\tguardians\x18\x06 \x01(\bR\tguardians\"h\n" +
+	"\rcountry_asked\x18\x04 \x01(\bR\fcountryAsked\x12\x1c\n" +
+	"\tguardians\x18\x06 \x01(\bR\tguardiansJ\x04\b\x05\x10\x06\"h\n" +
 	"\x10ReportAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
 	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1c\n" +
 	"\x06reason\x18\x03 \x01(\tB\x04\xb8\xb5\x18\x05R\x06reason\"\x13\n" +
-	"\x11ReportAgeResponse\"F\n" +
-	"\x16ListAgeReportedRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"_\n" +
-	"\x17ListAgeReportedResponse\x12,\n" +
-	"\x06people\x18\x01 \x03(\v2\x14.kith.v1.AgeCaseItemR\x06people\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\",\n" +
-	"\x11AgeReportsRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\xb0\x02\n" +
-	"\x12AgeReportsResponse\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x18\n" +
-	"\achecked\x18\x02 \x01(\bR\achecked\x12!\n" +
-	"\ffrozen_until\x18\x03 \x01(\x03R\vfrozenUntil\x12<\n" +
-	"\areports\x18\x04 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x18\n" +
-	"\apending\x18\x05 \x01(\bR\apending\x1a_\n" +
-	"\x06Report\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05close\x18\x04 \x01(\bR\x05close\"\xa6\x01\n" +
+	"\x11ReportAgeResponse\"+\n" +
+	"\x10ReviewAgeRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\"R\n" +
+	"\x11ReviewAgeResponse\x12$\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
+	"\amin_age\x18\x02 \x01(\rR\x06minAge\"\xa6\x01\n" +
 	"\x11CorrectAgeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
@@ -2238,29 +1336,13 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\acountry\x18\x04 \x01(\tB\x04\xb8\xb5\x18\x04R\acountry\x12\x14\n" +
 	"\x05erase\x18\x05 \x01(\bR\x05erase\":\n" +
 	"\x12CorrectAgeResponse\x12$\n" +
-	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\"R\n" +
-	"\x18DismissAgeReportsRequest\x12\x1d\n" +
-	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\x12\x17\n" +
-	"\auser_id\x18\x02 \x01(\tR\x06userId\"\x1b\n" +
-	"\x19DismissAgeReportsResponse\"2\n" +
-	"\x17ReceiveAgeReportRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x1a\n" +
-	"\x18ReceiveAgeReportResponse\"\x19\n" +
-	"\x17ExpireAgeReportsRequest\"\x1a\n" +
-	"\x18ExpireAgeReportsResponse\"Y\n" +
-	"\x15UpdateAgeQueueRequest\x12\x12\n" +
-	"\x04user\x18\x01 \x01(\x04R\x04user\x12,\n" +
-	"\x06person\x18\x02 \x01(\v2\x14.kith.v1.AgeCaseItemR\x06person\"\x18\n" +
-	"\x16UpdateAgeQueueResponse\"E\n" +
-	"\x14AgeReportTextRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05about\x18\x02 \x01(\x04R\x05about\"/\n" +
-	"\x15AgeReportTextResponse\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\"2\n" +
-	"\x1aDeleteAgeReportTextRequest\x12\x14\n" +
-	"\x05about\x18\x01 \x01(\x04R\x05about\"\x1d\n" +
-	"\x1bDeleteAgeReportTextResponse\"\x17\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\")\n" +
+	"\x0eAgeBandRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"7\n" +
+	"\x0fAgeBandResponse\x12$\n" +
+	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\"\x16\n" +
+	"\x14EraseUnderageRequest\"\x17\n" +
+	"\x15EraseUnderageResponse\"\x17\n" +
 	"\x15AdvanceAgeBandRequest\"\x18\n" +
 	"\x16AdvanceAgeBandResponse\"?\n" +
 	"\x13RefuseDeviceRequest\x12\x12\n" +
@@ -2274,70 +1356,40 @@ const file_actors_feature_ages_ages_proto_rawDesc = "" +
 	"\x0eRecheckRequest\x12\x16\n" +
 	"\x06people\x18\x01 \x03(\tR\x06people\x12\x1b\n" +
 	"\tfalse_age\x18\x02 \x01(\bR\bfalseAge\"\x11\n" +
-	"\x0fRecheckResponse\"2\n" +
-	"\x18RecheckPrivilegesRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x1b\n" +
-	"\x19RecheckPrivilegesResponse\"i\n" +
+	"\x0fRecheckResponse\"i\n" +
 	"\n" +
 	"AgeChanged\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x1c\n" +
-	"\trechecked\x18\x04 \x01(\bR\trechecked:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xa9\x02\n" +
+	"\trechecked\x18\x04 \x01(\bR\trechecked:\v\x92\xb5\x18\a\b\xc0\x02\x10\x02\x18\x01J\x04\b\x02\x10\x03J\x04\b\x03\x10\x04\"\xe1\x01\n" +
 	"\x03Age\x12$\n" +
 	"\x04band\x18\x01 \x01(\x0e2\x10.kith.v1.AgeBandR\x04band\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12#\n" +
-	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12\x18\n" +
-	"\achecked\x18\x04 \x01(\bR\achecked\x12\x1c\n" +
-	"\tcorrected\x18\x05 \x01(\bR\tcorrected\x12\x1d\n" +
-	"\n" +
-	"was_frozen\x18\x06 \x01(\bR\twasFrozen\x12\x1f\n" +
-	"\vminor_until\x18\a \x01(\x03R\n" +
-	"minorUntil\x12\x1f\n" +
+	"\rrefused_until\x18\x03 \x01(\x03R\frefusedUntil\x12\x1c\n" +
+	"\tcorrected\x18\x05 \x01(\bR\tcorrected\x12\x1f\n" +
 	"\vadult_since\x18\b \x01(\x03R\n" +
-	"adultSince:%\x9a\xb5\x18!\b\xd0\x01\x1a\x11to protect minors*\x03age0\x01@\x01X\x01\"4\n" +
-	"\rFalseAgeAdult:#\x9a\xb5\x18\x1f\b\xd5\x01\x1a\x11to protect minors0\x01@\x01J\x01\x03X\x01\"\x8b\x01\n" +
+	"adultSince:%\x9a\xb5\x18!\b\xd0\x01\x1a\x11to protect minors*\x03age0\x01@\x01X\x01J\x04\b\x04\x10\x05J\x04\b\x06\x10\aJ\x04\b\a\x10\b\"\x8b\x01\n" +
 	"\n" +
 	"AgeRefusal\x12\x14\n" +
-	"\x05until\x18\x01 \x01(\x03R\x05until:g\x9a\xb5\x18c\b\xd1\x01\x1aQto stop underage users from trying another birth date on the same device that day0\x03@\x01X\x01r\x05until\"\xb9\x01\n" +
-	"\tAgeReport\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x0e\n" +
-	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason:k\x9a\xb5\x18g\b\xd2\x01\x1a1to alert the operator that a user may be underage*\x12people/age_reports0\x01@\x01J\x01\x03X\x01b\x0eage_report_ttlr\x02at\"\xc9\x01\n" +
-	"\aAgeCase\x12<\n" +
-	"\areports\x18\x01 \x03(\v2\".kith.v1.AgeReportsResponse.ReportR\areports\x12\x14\n" +
-	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
-	"\x06frozen\x18\x03 \x01(\bR\x06frozen:R\x9a\xb5\x18N\b\xd3\x01\x1aCto let the operator check your age if you’re reported as underage0\x01@\x01X\x01\"\xc5\x01\n" +
-	"\vAgeCaseItem\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
-	"\areports\x18\x03 \x01(\rR\areports\x12\x16\n" +
-	"\x06frozen\x18\x04 \x01(\bR\x06frozen:U\x9a\xb5\x18Q\b\xd4\x01\x1aCto let the operator check your age if you’re reported as underage0\x01@\x01J\x01\x03X\x01*Y\n" +
+	"\x05until\x18\x01 \x01(\x03R\x05until:g\x9a\xb5\x18c\b\xd1\x01\x1aQto stop underage users from trying another birth date on the same device that day0\x03@\x01X\x01r\x05until*Y\n" +
 	"\aAgeBand\x12\x0f\n" +
 	"\vAGE_UNKNOWN\x10\x00\x12\f\n" +
 	"\bUNDER_14\x10\x01\x12\x11\n" +
 	"\rFROM_14_TO_15\x10\x02\x12\x11\n" +
 	"\rFROM_16_TO_17\x10\x03\x12\t\n" +
-	"\x05ADULT\x10\x042\xc0\f\n" +
+	"\x05ADULT\x10\x042\xbe\a\n" +
 	"\x04Ages\x12N\n" +
 	"\aDeclare\x12\x1a.kith.v1.DeclareAgeRequest\x1a\x1b.kith.v1.DeclareAgeResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01P\x01\x12E\n" +
 	"\x03Get\x12\x16.kith.v1.GetAgeRequest\x1a\x17.kith.v1.GetAgeResponse\"\r\x8a\xb5\x18\x06\b\x01@\x01P\x01\x90\x02\x01\x12K\n" +
 	"\x06Report\x12\x19.kith.v1.ReportAgeRequest\x1a\x1a.kith.v1.ReportAgeResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12b\n" +
-	"\fListReported\x12\x1f.kith.v1.ListAgeReportedRequest\x1a .kith.v1.ListAgeReportedResponse\"\x0f\x8a\xb5\x18\b\b\x04(\x01@\x01p\x05\x90\x02\x01\x12\\\n" +
-	"\aReports\x12\x1a.kith.v1.AgeReportsRequest\x1a\x1b.kith.v1.AgeReportsResponse\"\x18\x8a\xb5\x18\x11\b\x01\x12\auser_id(\x01@\x01p\x05\x90\x02\x01\x12[\n" +
-	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x03\x12i\n" +
-	"\aDismiss\x12!.kith.v1.DismissAgeReportsRequest\x1a\".kith.v1.DismissAgeReportsResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x05\x12`\n" +
-	"\rReceiveReport\x12 .kith.v1.ReceiveAgeReportRequest\x1a!.kith.v1.ReceiveAgeReportResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12b\n" +
-	"\rExpireReports\x12 .kith.v1.ExpireAgeReportsRequest\x1a!.kith.v1.ExpireAgeReportsResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
-	"\vUpdateQueue\x12\x1e.kith.v1.UpdateAgeQueueRequest\x1a\x1f.kith.v1.UpdateAgeQueueResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12c\n" +
-	"\n" +
-	"ReportText\x12\x1d.kith.v1.AgeReportTextRequest\x1a\x1e.kith.v1.AgeReportTextResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12k\n" +
-	"\x10DeleteReportText\x12#.kith.v1.DeleteAgeReportTextRequest\x1a$.kith.v1.DeleteAgeReportTextResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Z\n" +
+	"\x8a\xb5\x18\x06\b\x010\x01@\x01\x12U\n" +
+	"\x06Review\x12\x19.kith.v1.ReviewAgeRequest\x1a\x1a.kith.v1.ReviewAgeResponse\"\x14\x8a\xb5\x18\r\b\a\x12\acase_id@\x01\x90\x02\x01\x12[\n" +
+	"\aCorrect\x12\x1a.kith.v1.CorrectAgeRequest\x1a\x1b.kith.v1.CorrectAgeResponse\"\x17\x8a\xb5\x18\x13\b\x01\x12\auser_id(\x010\x01@\x01p\x03\x12T\n" +
+	"\aGetBand\x12\x17.kith.v1.AgeBandRequest\x1a\x18.kith.v1.AgeBandResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\rEraseUnderage\x12\x1d.kith.v1.EraseUnderageRequest\x1a\x1e.kith.v1.EraseUnderageResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12Z\n" +
 	"\vAdvanceBand\x12\x1e.kith.v1.AdvanceAgeBandRequest\x1a\x1f.kith.v1.AdvanceAgeBandResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12J\n" +
-	"\aRecheck\x12\x17.kith.v1.RecheckRequest\x1a\x18.kith.v1.RecheckResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12h\n" +
-	"\x11RecheckPrivileges\x12!.kith.v1.RecheckPrivilegesRequest\x1a\".kith.v1.RecheckPrivilegesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
+	"\aRecheck\x12\x17.kith.v1.RecheckRequest\x1a\x18.kith.v1.RecheckResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12]\n" +
 	"\fRefuseDevice\x12\x1c.kith.v1.RefuseDeviceRequest\x1a\x1d.kith.v1.RefuseDeviceResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12c\n" +
 	"\rDeviceRefusal\x12\x1d.kith.v1.DeviceRefusalRequest\x1a\x1e.kith.v1.DeviceRefusalResponse\"\x13\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
@@ -2354,102 +1406,70 @@ func file_actors_feature_ages_ages_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_ages_ages_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_actors_feature_ages_ages_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_actors_feature_ages_ages_proto_goTypes = []any{
-	(AgeBand)(0),                        // 0: kith.v1.AgeBand
-	(*DeclareAgeRequest)(nil),           // 1: kith.v1.DeclareAgeRequest
-	(*DeclareAgeResponse)(nil),          // 2: kith.v1.DeclareAgeResponse
-	(*GetAgeRequest)(nil),               // 3: kith.v1.GetAgeRequest
-	(*GetAgeResponse)(nil),              // 4: kith.v1.GetAgeResponse
-	(*ReportAgeRequest)(nil),            // 5: kith.v1.ReportAgeRequest
-	(*ReportAgeResponse)(nil),           // 6: kith.v1.ReportAgeResponse
-	(*ListAgeReportedRequest)(nil),      // 7: kith.v1.ListAgeReportedRequest
-	(*ListAgeReportedResponse)(nil),     // 8: kith.v1.ListAgeReportedResponse
-	(*AgeReportsRequest)(nil),           // 9: kith.v1.AgeReportsRequest
-	(*AgeReportsResponse)(nil),          // 10: kith.v1.AgeReportsResponse
-	(*CorrectAgeRequest)(nil),           // 11: kith.v1.CorrectAgeRequest
-	(*CorrectAgeResponse)(nil),          // 12: kith.v1.CorrectAgeResponse
-	(*DismissAgeReportsRequest)(nil),    // 13: kith.v1.DismissAgeReportsRequest
-	(*DismissAgeReportsResponse)(nil),   // 14: kith.v1.DismissAgeReportsResponse
-	(*ReceiveAgeReportRequest)(nil),     // 15: kith.v1.ReceiveAgeReportRequest
-	(*ReceiveAgeReportResponse)(nil),    // 16: kith.v1.ReceiveAgeReportResponse
-	(*ExpireAgeReportsRequest)(nil),     // 17: kith.v1.ExpireAgeReportsRequest
-	(*ExpireAgeReportsResponse)(nil),    // 18: kith.v1.ExpireAgeReportsResponse
-	(*UpdateAgeQueueRequest)(nil),       // 19: kith.v1.UpdateAgeQueueRequest
-	(*UpdateAgeQueueResponse)(nil),      // 20: kith.v1.UpdateAgeQueueResponse
-	(*AgeReportTextRequest)(nil),        // 21: kith.v1.AgeReportTextRequest
-	(*AgeReportTextResponse)(nil),       // 22: kith.v1.AgeReportTextResponse
-	(*DeleteAgeReportTextRequest)(nil),  // 23: kith.v1.DeleteAgeReportTextRequest
-	(*DeleteAgeReportTextResponse)(nil), // 24: kith.v1.DeleteAgeReportTextResponse
-	(*AdvanceAgeBandRequest)(nil),       // 25: kith.v1.AdvanceAgeBandRequest
-	(*AdvanceAgeBandResponse)(nil),      // 26: kith.v1.AdvanceAgeBandResponse
-	(*RefuseDeviceRequest)(nil),         // 27: kith.v1.RefuseDeviceRequest
-	(*RefuseDeviceResponse)(nil),        // 28: kith.v1.RefuseDeviceResponse
-	(*DeviceRefusalRequest)(nil),        // 29: kith.v1.DeviceRefusalRequest
-	(*DeviceRefusalResponse)(nil),       // 30: kith.v1.DeviceRefusalResponse
-	(*RecheckRequest)(nil),              // 31: kith.v1.RecheckRequest
-	(*RecheckResponse)(nil),             // 32: kith.v1.RecheckResponse
-	(*RecheckPrivilegesRequest)(nil),    // 33: kith.v1.RecheckPrivilegesRequest
-	(*RecheckPrivilegesResponse)(nil),   // 34: kith.v1.RecheckPrivilegesResponse
-	(*AgeChanged)(nil),                  // 35: kith.v1.AgeChanged
-	(*Age)(nil),                         // 36: kith.v1.Age
-	(*FalseAgeAdult)(nil),               // 37: kith.v1.FalseAgeAdult
-	(*AgeRefusal)(nil),                  // 38: kith.v1.AgeRefusal
-	(*AgeReport)(nil),                   // 39: kith.v1.AgeReport
-	(*AgeCase)(nil),                     // 40: kith.v1.AgeCase
-	(*AgeCaseItem)(nil),                 // 41: kith.v1.AgeCaseItem
-	(*AgeReportsResponse_Report)(nil),   // 42: kith.v1.AgeReportsResponse.Report
+	(AgeBand)(0),                   // 0: kith.v1.AgeBand
+	(*DeclareAgeRequest)(nil),      // 1: kith.v1.DeclareAgeRequest
+	(*DeclareAgeResponse)(nil),     // 2: kith.v1.DeclareAgeResponse
+	(*GetAgeRequest)(nil),          // 3: kith.v1.GetAgeRequest
+	(*GetAgeResponse)(nil),         // 4: kith.v1.GetAgeResponse
+	(*ReportAgeRequest)(nil),       // 5: kith.v1.ReportAgeRequest
+	(*ReportAgeResponse)(nil),      // 6: kith.v1.ReportAgeResponse
+	(*ReviewAgeRequest)(nil),       // 7: kith.v1.ReviewAgeRequest
+	(*ReviewAgeResponse)(nil),      // 8: kith.v1.ReviewAgeResponse
+	(*CorrectAgeRequest)(nil),      // 9: kith.v1.CorrectAgeRequest
+	(*CorrectAgeResponse)(nil),     // 10: kith.v1.CorrectAgeResponse
+	(*AgeBandRequest)(nil),         // 11: kith.v1.AgeBandRequest
+	(*AgeBandResponse)(nil),        // 12: kith.v1.AgeBandResponse
+	(*EraseUnderageRequest)(nil),   // 13: kith.v1.EraseUnderageRequest
+	(*EraseUnderageResponse)(nil),  // 14: kith.v1.EraseUnderageResponse
+	(*AdvanceAgeBandRequest)(nil),  // 15: kith.v1.AdvanceAgeBandRequest
+	(*AdvanceAgeBandResponse)(nil), // 16: kith.v1.AdvanceAgeBandResponse
+	(*RefuseDeviceRequest)(nil),    // 17: kith.v1.RefuseDeviceRequest
+	(*RefuseDeviceResponse)(nil),   // 18: kith.v1.RefuseDeviceResponse
+	(*DeviceRefusalRequest)(nil),   // 19: kith.v1.DeviceRefusalRequest
+	(*DeviceRefusalResponse)(nil),  // 20: kith.v1.DeviceRefusalResponse
+	(*RecheckRequest)(nil),         // 21: kith.v1.RecheckRequest
+	(*RecheckResponse)(nil),        // 22: kith.v1.RecheckResponse
+	(*AgeChanged)(nil),             // 23: kith.v1.AgeChanged
+	(*Age)(nil),                    // 24: kith.v1.Age
+	(*AgeRefusal)(nil),             // 25: kith.v1.AgeRefusal
 }
 var file_actors_feature_ages_ages_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.DeclareAgeResponse.band:type_name -> kith.v1.AgeBand
 	0,  // 1: kith.v1.GetAgeResponse.band:type_name -> kith.v1.AgeBand
-	41, // 2: kith.v1.ListAgeReportedResponse.people:type_name -> kith.v1.AgeCaseItem
-	0,  // 3: kith.v1.AgeReportsResponse.band:type_name -> kith.v1.AgeBand
-	42, // 4: kith.v1.AgeReportsResponse.reports:type_name -> kith.v1.AgeReportsResponse.Report
-	0,  // 5: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
-	41, // 6: kith.v1.UpdateAgeQueueRequest.person:type_name -> kith.v1.AgeCaseItem
-	0,  // 7: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
-	0,  // 8: kith.v1.Age.band:type_name -> kith.v1.AgeBand
-	42, // 9: kith.v1.AgeCase.reports:type_name -> kith.v1.AgeReportsResponse.Report
-	1,  // 10: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
-	3,  // 11: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
-	5,  // 12: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
-	7,  // 13: kith.v1.Ages.ListReported:input_type -> kith.v1.ListAgeReportedRequest
-	9,  // 14: kith.v1.Ages.Reports:input_type -> kith.v1.AgeReportsRequest
-	11, // 15: kith.v1.Ages.Correct:input_type -> kith.v1.CorrectAgeRequest
-	13, // 16: kith.v1.Ages.Dismiss:input_type -> kith.v1.DismissAgeReportsRequest
-	15, // 17: kith.v1.Ages.ReceiveReport:input_type -> kith.v1.ReceiveAgeReportRequest
-	17, // 18: kith.v1.Ages.ExpireReports:input_type -> kith.v1.ExpireAgeReportsRequest
-	19, // 19: kith.v1.Ages.UpdateQueue:input_type -> kith.v1.UpdateAgeQueueRequest
-	21, // 20: kith.v1.Ages.ReportText:input_type -> kith.v1.AgeReportTextRequest
-	23, // 21: kith.v1.Ages.DeleteReportText:input_type -> kith.v1.DeleteAgeReportTextRequest
-	25, // 22: kith.v1.Ages.AdvanceBand:input_type -> kith.v1.AdvanceAgeBandRequest
-	31, // 23: kith.v1.Ages.Recheck:input_type -> kith.v1.RecheckRequest
-	33, // 24: kith.v1.Ages.RecheckPrivileges:input_type -> kith.v1.RecheckPrivilegesRequest
-	27, // 25: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
-	29, // 26: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
-	2,  // 27: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
-	4,  // 28: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
-	6,  // 29: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
-	8,  // 30: kith.v1.Ages.ListReported:output_type -> kith.v1.ListAgeReportedResponse
-	10, // 31: kith.v1.Ages.Reports:output_type -> kith.v1.AgeReportsResponse
-	12, // 32: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
-	14, // 33: kith.v1.Ages.Dismiss:output_type -> kith.v1.DismissAgeReportsResponse
-	16, // 34: kith.v1.Ages.ReceiveReport:output_type -> kith.v1.ReceiveAgeReportResponse
-	18, // 35: kith.v1.Ages.ExpireReports:output_type -> kith.v1.ExpireAgeReportsResponse
-	20, // 36: kith.v1.Ages.UpdateQueue:output_type -> kith.v1.UpdateAgeQueueResponse
-	22, // 37: kith.v1.Ages.ReportText:output_type -> kith.v1.AgeReportTextResponse
-	24, // 38: kith.v1.Ages.DeleteReportText:output_type -> kith.v1.DeleteAgeReportTextResponse
-	26, // 39: kith.v1.Ages.AdvanceBand:output_type -> kith.v1.AdvanceAgeBandResponse
-	32, // 40: kith.v1.Ages.Recheck:output_type -> kith.v1.RecheckResponse
-	34, // 41: kith.v1.Ages.RecheckPrivileges:output_type -> kith.v1.RecheckPrivilegesResponse
-	28, // 42: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
-	30, // 43: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
-	27, // [27:44] is the sub-list for method output_type
-	10, // [10:27] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	0,  // 2: kith.v1.ReviewAgeResponse.band:type_name -> kith.v1.AgeBand
+	0,  // 3: kith.v1.CorrectAgeResponse.band:type_name -> kith.v1.AgeBand
+	0,  // 4: kith.v1.AgeBandResponse.band:type_name -> kith.v1.AgeBand
+	0,  // 5: kith.v1.AgeChanged.band:type_name -> kith.v1.AgeBand
+	0,  // 6: kith.v1.Age.band:type_name -> kith.v1.AgeBand
+	1,  // 7: kith.v1.Ages.Declare:input_type -> kith.v1.DeclareAgeRequest
+	3,  // 8: kith.v1.Ages.Get:input_type -> kith.v1.GetAgeRequest
+	5,  // 9: kith.v1.Ages.Report:input_type -> kith.v1.ReportAgeRequest
+	7,  // 10: kith.v1.Ages.Review:input_type -> kith.v1.ReviewAgeRequest
+	9,  // 11: kith.v1.Ages.Correct:input_type -> kith.v1.CorrectAgeRequest
+	11, // 12: kith.v1.Ages.GetBand:input_type -> kith.v1.AgeBandRequest
+	13, // 13: kith.v1.Ages.EraseUnderage:input_type -> kith.v1.EraseUnderageRequest
+	15, // 14: kith.v1.Ages.AdvanceBand:input_type -> kith.v1.AdvanceAgeBandRequest
+	21, // 15: kith.v1.Ages.Recheck:input_type -> kith.v1.RecheckRequest
+	17, // 16: kith.v1.Ages.RefuseDevice:input_type -> kith.v1.RefuseDeviceRequest
+	19, // 17: kith.v1.Ages.DeviceRefusal:input_type -> kith.v1.DeviceRefusalRequest
+	2,  // 18: kith.v1.Ages.Declare:output_type -> kith.v1.DeclareAgeResponse
+	4,  // 19: kith.v1.Ages.Get:output_type -> kith.v1.GetAgeResponse
+	6,  // 20: kith.v1.Ages.Report:output_type -> kith.v1.ReportAgeResponse
+	8,  // 21: kith.v1.Ages.Review:output_type -> kith.v1.ReviewAgeResponse
+	10, // 22: kith.v1.Ages.Correct:output_type -> kith.v1.CorrectAgeResponse
+	12, // 23: kith.v1.Ages.GetBand:output_type -> kith.v1.AgeBandResponse
+	14, // 24: kith.v1.Ages.EraseUnderage:output_type -> kith.v1.EraseUnderageResponse
+	16, // 25: kith.v1.Ages.AdvanceBand:output_type -> kith.v1.AdvanceAgeBandResponse
+	22, // 26: kith.v1.Ages.Recheck:output_type -> kith.v1.RecheckResponse
+	18, // 27: kith.v1.Ages.RefuseDevice:output_type -> kith.v1.RefuseDeviceResponse
+	20, // 28: kith.v1.Ages.DeviceRefusal:output_type -> kith.v1.DeviceRefusalResponse
+	18, // [18:29] is the sub-list for method output_type
+	7,  // [7:18] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_ages_ages_proto_init() }
@@ -2464,7 +1484,7 @@ func file_actors_feature_ages_ages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_ages_ages_proto_rawDesc), len(file_actors_feature_ages_ages_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   42,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -51,53 +51,21 @@ func (m *ReportAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *ReportAgeResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
 func (m *ReportAgeResponse) CloneVT() *ReportAgeResponse { return ProtoClone(m).(*ReportAgeResponse) }
 
-func (m *ListAgeReportedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ListAgeReportedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListAgeReportedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReviewAgeRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewAgeRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListAgeReportedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListAgeReportedRequest) CloneVT() *ListAgeReportedRequest {
-	return ProtoClone(m).(*ListAgeReportedRequest)
-}
+func (m *ReviewAgeRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ReviewAgeRequest) CloneVT() *ReviewAgeRequest { return ProtoClone(m).(*ReviewAgeRequest) }
 
-func (m *ListAgeReportedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ListAgeReportedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ListAgeReportedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *ReviewAgeResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ReviewAgeResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ReviewAgeResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *ListAgeReportedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ListAgeReportedResponse) CloneVT() *ListAgeReportedResponse {
-	return ProtoClone(m).(*ListAgeReportedResponse)
-}
-
-func (m *AgeReportsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AgeReportsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AgeReportsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AgeReportsRequest) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
-func (m *AgeReportsRequest) CloneVT() *AgeReportsRequest { return ProtoClone(m).(*AgeReportsRequest) }
-
-func (m *AgeReportsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AgeReportsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AgeReportsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AgeReportsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AgeReportsResponse) CloneVT() *AgeReportsResponse {
-	return ProtoClone(m).(*AgeReportsResponse)
-}
-
-func (m *AgeReportsResponse_Report) SizeVT() int                { return ProtoSize(m) }
-func (m *AgeReportsResponse_Report) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AgeReportsResponse_Report) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AgeReportsResponse_Report) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AgeReportsResponse_Report) CloneVT() *AgeReportsResponse_Report {
-	return ProtoClone(m).(*AgeReportsResponse_Report)
-}
+func (m *ReviewAgeResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ReviewAgeResponse) CloneVT() *ReviewAgeResponse { return ProtoClone(m).(*ReviewAgeResponse) }
 
 func (m *CorrectAgeRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CorrectAgeRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
@@ -117,124 +85,40 @@ func (m *CorrectAgeResponse) CloneVT() *CorrectAgeResponse {
 	return ProtoClone(m).(*CorrectAgeResponse)
 }
 
-func (m *DismissAgeReportsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DismissAgeReportsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DismissAgeReportsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *AgeBandRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AgeBandRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AgeBandRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DismissAgeReportsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DismissAgeReportsRequest) CloneVT() *DismissAgeReportsRequest {
-	return ProtoClone(m).(*DismissAgeReportsRequest)
+func (m *AgeBandRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AgeBandRequest) CloneVT() *AgeBandRequest   { return ProtoClone(m).(*AgeBandRequest) }
+
+func (m *AgeBandResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *AgeBandResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AgeBandResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AgeBandResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AgeBandResponse) CloneVT() *AgeBandResponse  { return ProtoClone(m).(*AgeBandResponse) }
+
+func (m *EraseUnderageRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *EraseUnderageRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *EraseUnderageRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *EraseUnderageRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *EraseUnderageRequest) CloneVT() *EraseUnderageRequest {
+	return ProtoClone(m).(*EraseUnderageRequest)
 }
 
-func (m *DismissAgeReportsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DismissAgeReportsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DismissAgeReportsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+func (m *EraseUnderageResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *EraseUnderageResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *EraseUnderageResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 	return ProtoMarshalToEnd(m, b)
 }
-func (m *DismissAgeReportsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DismissAgeReportsResponse) CloneVT() *DismissAgeReportsResponse {
-	return ProtoClone(m).(*DismissAgeReportsResponse)
-}
-
-func (m *ReceiveAgeReportRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ReceiveAgeReportRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReceiveAgeReportRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ReceiveAgeReportRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReceiveAgeReportRequest) CloneVT() *ReceiveAgeReportRequest {
-	return ProtoClone(m).(*ReceiveAgeReportRequest)
-}
-
-func (m *ReceiveAgeReportResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ReceiveAgeReportResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReceiveAgeReportResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ReceiveAgeReportResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReceiveAgeReportResponse) CloneVT() *ReceiveAgeReportResponse {
-	return ProtoClone(m).(*ReceiveAgeReportResponse)
-}
-
-func (m *ExpireAgeReportsRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ExpireAgeReportsRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExpireAgeReportsRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ExpireAgeReportsRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExpireAgeReportsRequest) CloneVT() *ExpireAgeReportsRequest {
-	return ProtoClone(m).(*ExpireAgeReportsRequest)
-}
-
-func (m *ExpireAgeReportsResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ExpireAgeReportsResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ExpireAgeReportsResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ExpireAgeReportsResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ExpireAgeReportsResponse) CloneVT() *ExpireAgeReportsResponse {
-	return ProtoClone(m).(*ExpireAgeReportsResponse)
-}
-
-func (m *UpdateAgeQueueRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *UpdateAgeQueueRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UpdateAgeQueueRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *UpdateAgeQueueRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UpdateAgeQueueRequest) CloneVT() *UpdateAgeQueueRequest {
-	return ProtoClone(m).(*UpdateAgeQueueRequest)
-}
-
-func (m *UpdateAgeQueueResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *UpdateAgeQueueResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *UpdateAgeQueueResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *UpdateAgeQueueResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *UpdateAgeQueueResponse) CloneVT() *UpdateAgeQueueResponse {
-	return ProtoClone(m).(*UpdateAgeQueueResponse)
-}
-
-func (m *AgeReportTextRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *AgeReportTextRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AgeReportTextRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AgeReportTextRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AgeReportTextRequest) CloneVT() *AgeReportTextRequest {
-	return ProtoClone(m).(*AgeReportTextRequest)
-}
-
-func (m *AgeReportTextResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *AgeReportTextResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *AgeReportTextResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *AgeReportTextResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *AgeReportTextResponse) CloneVT() *AgeReportTextResponse {
-	return ProtoClone(m).(*AgeReportTextResponse)
-}
-
-func (m *DeleteAgeReportTextRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *DeleteAgeReportTextRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeleteAgeReportTextRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeleteAgeReportTextRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeleteAgeReportTextRequest) CloneVT() *DeleteAgeReportTextRequest {
-	return ProtoClone(m).(*DeleteAgeReportTextRequest)
-}
-
-func (m *DeleteAgeReportTextResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *DeleteAgeReportTextResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *DeleteAgeReportTextResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *DeleteAgeReportTextResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *DeleteAgeReportTextResponse) CloneVT() *DeleteAgeReportTextResponse {
-	return ProtoClone(m).(*DeleteAgeReportTextResponse)
+func (m *EraseUnderageResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *EraseUnderageResponse) CloneVT() *EraseUnderageResponse {
+	return ProtoClone(m).(*EraseUnderageResponse)
 }
 
 func (m *AdvanceAgeBandRequest) SizeVT() int                { return ProtoSize(m) }
@@ -313,26 +197,6 @@ func (m *RecheckResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
 func (m *RecheckResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
 func (m *RecheckResponse) CloneVT() *RecheckResponse  { return ProtoClone(m).(*RecheckResponse) }
 
-func (m *RecheckPrivilegesRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *RecheckPrivilegesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecheckPrivilegesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *RecheckPrivilegesRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecheckPrivilegesRequest) CloneVT() *RecheckPrivilegesRequest {
-	return ProtoClone(m).(*RecheckPrivilegesRequest)
-}
-
-func (m *RecheckPrivilegesResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *RecheckPrivilegesResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *RecheckPrivilegesResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *RecheckPrivilegesResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *RecheckPrivilegesResponse) CloneVT() *RecheckPrivilegesResponse {
-	return ProtoClone(m).(*RecheckPrivilegesResponse)
-}
-
 func (m *AgeChanged) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AgeChanged) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *AgeChanged) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
@@ -345,32 +209,8 @@ func (m *Age) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarsha
 func (m *Age) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *Age) CloneVT() *Age                                { return ProtoClone(m).(*Age) }
 
-func (m *FalseAgeAdult) SizeVT() int                                  { return ProtoSize(m) }
-func (m *FalseAgeAdult) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *FalseAgeAdult) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *FalseAgeAdult) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *FalseAgeAdult) CloneVT() *FalseAgeAdult                      { return ProtoClone(m).(*FalseAgeAdult) }
-
 func (m *AgeRefusal) SizeVT() int                                  { return ProtoSize(m) }
 func (m *AgeRefusal) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
 func (m *AgeRefusal) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *AgeRefusal) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *AgeRefusal) CloneVT() *AgeRefusal                         { return ProtoClone(m).(*AgeRefusal) }
-
-func (m *AgeReport) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AgeReport) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AgeReport) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AgeReport) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AgeReport) CloneVT() *AgeReport                          { return ProtoClone(m).(*AgeReport) }
-
-func (m *AgeCase) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AgeCase) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AgeCase) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AgeCase) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AgeCase) CloneVT() *AgeCase                            { return ProtoClone(m).(*AgeCase) }
-
-func (m *AgeCaseItem) SizeVT() int                                  { return ProtoSize(m) }
-func (m *AgeCaseItem) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
-func (m *AgeCaseItem) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
-func (m *AgeCaseItem) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
-func (m *AgeCaseItem) CloneVT() *AgeCaseItem                        { return ProtoClone(m).(*AgeCaseItem) }

@@ -709,8 +709,9 @@ func (x *NameHolderResponse) GetFormerUserIds() []string {
 type ClaimLoginNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"` // The user from whom the login name may be taken.
-	Reserve       bool                   `protobuf:"varint,3,opt,name=reserve,proto3" json:"reserve,omitempty"`  // Reserves the login name for an account that does not exist yet.
+	Replaces      string                 `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`           // The user from whom the login name may be taken.
+	Reserve       bool                   `protobuf:"varint,3,opt,name=reserve,proto3" json:"reserve,omitempty"`            // Reserves the login name for an account that does not exist yet.
+	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // The new owner. Defaults to the caller.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -764,6 +765,13 @@ func (x *ClaimLoginNameRequest) GetReserve() bool {
 		return x.Reserve
 	}
 	return false
+}
+
+func (x *ClaimLoginNameRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
 }
 
 type ClaimLoginNameResponse struct {
@@ -1118,7 +1126,7 @@ type GetLoginStateResponse struct {
 	Exists        bool                   `protobuf:"varint,4,opt,name=exists,proto3" json:"exists,omitempty"`   // True if the account exists or was recently erased.
 	Erased        bool                   `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`
 	Former        *FormerName            `protobuf:"bytes,6,opt,name=former,proto3" json:"former,omitempty"`                   // A removed credential that can still recover the account.
-	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended, frozen or too young.
+	KeptOut       bool                   `protobuf:"varint,7,opt,name=kept_out,json=keptOut,proto3" json:"kept_out,omitempty"` // The user is suspended or too young.
 	Urgent        bool                   `protobuf:"varint,8,opt,name=urgent,proto3" json:"urgent,omitempty"`                  // True while a new second password, a number change or a reset can still be undone.
 	Username      string                 `protobuf:"bytes,9,opt,name=username,proto3" json:"username,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2519,6 +2527,262 @@ func (*FinishReclaimResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{46}
 }
 
+type HasLoginNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasLoginNameRequest) Reset() {
+	*x = HasLoginNameRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasLoginNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasLoginNameRequest) ProtoMessage() {}
+
+func (x *HasLoginNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasLoginNameRequest.ProtoReflect.Descriptor instead.
+func (*HasLoginNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *HasLoginNameRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+type HasLoginNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HasLoginNameResponse) Reset() {
+	*x = HasLoginNameResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HasLoginNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HasLoginNameResponse) ProtoMessage() {}
+
+func (x *HasLoginNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HasLoginNameResponse.ProtoReflect.Descriptor instead.
+func (*HasLoginNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *HasLoginNameResponse) GetYes() bool {
+	if x != nil {
+		return x.Yes
+	}
+	return false
+}
+
+type MoveLoginNameRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveLoginNameRequest) Reset() {
+	*x = MoveLoginNameRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveLoginNameRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveLoginNameRequest) ProtoMessage() {}
+
+func (x *MoveLoginNameRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveLoginNameRequest.ProtoReflect.Descriptor instead.
+func (*MoveLoginNameRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *MoveLoginNameRequest) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+type MoveLoginNameResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveLoginNameResponse) Reset() {
+	*x = MoveLoginNameResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveLoginNameResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveLoginNameResponse) ProtoMessage() {}
+
+func (x *MoveLoginNameResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveLoginNameResponse.ProtoReflect.Descriptor instead.
+func (*MoveLoginNameResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+}
+
+type RestoreAccessRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // The user who had the login name.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreAccessRequest) Reset() {
+	*x = RestoreAccessRequest{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreAccessRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreAccessRequest) ProtoMessage() {}
+
+func (x *RestoreAccessRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreAccessRequest.ProtoReflect.Descriptor instead.
+func (*RestoreAccessRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *RestoreAccessRequest) GetCredential() *Credential {
+	if x != nil {
+		return x.Credential
+	}
+	return nil
+}
+
+func (x *RestoreAccessRequest) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+type RestoreAccessResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreAccessResponse) Reset() {
+	*x = RestoreAccessResponse{}
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreAccessResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreAccessResponse) ProtoMessage() {}
+
+func (x *RestoreAccessResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreAccessResponse.ProtoReflect.Descriptor instead.
+func (*RestoreAccessResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
+}
+
 type RejectReclaimRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Proved        *VerifiedProof         `protobuf:"bytes,1,opt,name=proved,proto3" json:"proved,omitempty"`
@@ -2528,7 +2792,7 @@ type RejectReclaimRequest struct {
 
 func (x *RejectReclaimRequest) Reset() {
 	*x = RejectReclaimRequest{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +2804,7 @@ func (x *RejectReclaimRequest) String() string {
 func (*RejectReclaimRequest) ProtoMessage() {}
 
 func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[47]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2817,7 @@ func (x *RejectReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimRequest.ProtoReflect.Descriptor instead.
 func (*RejectReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RejectReclaimRequest) GetProved() *VerifiedProof {
@@ -2571,7 +2835,7 @@ type RejectReclaimResponse struct {
 
 func (x *RejectReclaimResponse) Reset() {
 	*x = RejectReclaimResponse{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2847,7 @@ func (x *RejectReclaimResponse) String() string {
 func (*RejectReclaimResponse) ProtoMessage() {}
 
 func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[48]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2860,7 @@ func (x *RejectReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectReclaimResponse.ProtoReflect.Descriptor instead.
 func (*RejectReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
 }
 
 // Attempts records the recent sign-in attempts for a login name, whether or not it has an account.
@@ -2610,7 +2874,7 @@ type Attempts struct {
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2886,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[49]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2899,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Attempts) GetAttempts() []*Attempts_Attempt {
@@ -2663,7 +2927,7 @@ type CredentialHolder struct {
 
 func (x *CredentialHolder) Reset() {
 	*x = CredentialHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2939,7 @@ func (x *CredentialHolder) String() string {
 func (*CredentialHolder) ProtoMessage() {}
 
 func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[50]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2952,7 @@ func (x *CredentialHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialHolder.ProtoReflect.Descriptor instead.
 func (*CredentialHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CredentialHolder) GetUserId() string {
@@ -2718,7 +2982,7 @@ type FormerHolder struct {
 
 func (x *FormerHolder) Reset() {
 	*x = FormerHolder{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +2994,7 @@ func (x *FormerHolder) String() string {
 func (*FormerHolder) ProtoMessage() {}
 
 func (x *FormerHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[51]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +3007,7 @@ func (x *FormerHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerHolder.ProtoReflect.Descriptor instead.
 func (*FormerHolder) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FormerHolder) GetUserId() string {
@@ -2767,19 +3031,19 @@ func (x *FormerHolder) GetAddedAt() int64 {
 	return 0
 }
 
-// A BarredName marks a login name that belonged to a suspended, frozen or underage user. It does not
+// A BarredName marks a login name that belonged to a suspended or underage user. It does not
 // identify the user.
 type BarredName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            int64                  `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`       // Unix milliseconds.
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When a freeze or underage lockout ends, in Unix milliseconds. Zero for a suspension.
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // When an underage lockout ends, in Unix milliseconds. Zero for a suspension.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BarredName) Reset() {
 	*x = BarredName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +3055,7 @@ func (x *BarredName) String() string {
 func (*BarredName) ProtoMessage() {}
 
 func (x *BarredName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[52]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +3068,7 @@ func (x *BarredName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BarredName.ProtoReflect.Descriptor instead.
 func (*BarredName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BarredName) GetAt() int64 {
@@ -2842,7 +3106,7 @@ type KnownDevice struct {
 
 func (x *KnownDevice) Reset() {
 	*x = KnownDevice{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +3118,7 @@ func (x *KnownDevice) String() string {
 func (*KnownDevice) ProtoMessage() {}
 
 func (x *KnownDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[53]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +3131,7 @@ func (x *KnownDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownDevice.ProtoReflect.Descriptor instead.
 func (*KnownDevice) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *KnownDevice) GetNetwork() string {
@@ -2967,7 +3231,7 @@ type Reclaim struct {
 
 func (x *Reclaim) Reset() {
 	*x = Reclaim{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3243,7 @@ func (x *Reclaim) String() string {
 func (*Reclaim) ProtoMessage() {}
 
 func (x *Reclaim) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[54]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3256,7 @@ func (x *Reclaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reclaim.ProtoReflect.Descriptor instead.
 func (*Reclaim) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Reclaim) GetCredential() *Credential {
@@ -3034,7 +3298,7 @@ type UsedProof struct {
 
 func (x *UsedProof) Reset() {
 	*x = UsedProof{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3310,7 @@ func (x *UsedProof) String() string {
 func (*UsedProof) ProtoMessage() {}
 
 func (x *UsedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[55]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3323,7 @@ func (x *UsedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsedProof.ProtoReflect.Descriptor instead.
 func (*UsedProof) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *UsedProof) GetUntil() int64 {
@@ -3089,7 +3353,7 @@ type FormerName struct {
 
 func (x *FormerName) Reset() {
 	*x = FormerName{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3101,7 +3365,7 @@ func (x *FormerName) String() string {
 func (*FormerName) ProtoMessage() {}
 
 func (x *FormerName) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[56]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3114,7 +3378,7 @@ func (x *FormerName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerName.ProtoReflect.Descriptor instead.
 func (*FormerName) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FormerName) GetCredential() *Credential {
@@ -3155,7 +3419,7 @@ type NewNumber struct {
 
 func (x *NewNumber) Reset() {
 	*x = NewNumber{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3431,7 @@ func (x *NewNumber) String() string {
 func (*NewNumber) ProtoMessage() {}
 
 func (x *NewNumber) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[57]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3180,7 +3444,7 @@ func (x *NewNumber) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewNumber.ProtoReflect.Descriptor instead.
 func (*NewNumber) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *NewNumber) GetCredential() *Credential {
@@ -3205,7 +3469,7 @@ type Attempts_Attempt struct {
 
 func (x *Attempts_Attempt) Reset() {
 	*x = Attempts_Attempt{}
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3481,7 @@ func (x *Attempts_Attempt) String() string {
 func (*Attempts_Attempt) ProtoMessage() {}
 
 func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_signin_logins_proto_msgTypes[58]
+	mi := &file_actors_feature_signin_logins_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3494,7 @@ func (x *Attempts_Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Attempt.ProtoReflect.Descriptor instead.
 func (*Attempts_Attempt) Descriptor() ([]byte, []int) {
-	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{49, 0}
+	return file_actors_feature_signin_logins_proto_rawDescGZIP(), []int{55, 0}
 }
 
 func (x *Attempts_Attempt) GetId() uint64 {
@@ -3344,11 +3608,12 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\bR\breserved\x12!\n" +
 	"\fbarred_until\x18\x03 \x01(\x03R\vbarredUntil\x12&\n" +
-	"\x0fformer_user_ids\x18\x04 \x03(\tR\rformerUserIds\"a\n" +
+	"\x0fformer_user_ids\x18\x04 \x03(\tR\rformerUserIds\"z\n" +
 	"\x15ClaimLoginNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x18\n" +
-	"\areserve\x18\x03 \x01(\bR\areserve\"1\n" +
+	"\areserve\x18\x03 \x01(\bR\areserve\x12\x17\n" +
+	"\auser_id\x18\x04 \x01(\tR\x06userId\"1\n" +
 	"\x16ClaimLoginNameResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\"A\n" +
 	"\x12ReleaseNameRequest\x12\x12\n" +
@@ -3445,7 +3710,20 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\x12UsesNumberResponse\x12\x10\n" +
 	"\x03yes\x18\x01 \x01(\bR\x03yes\"\x16\n" +
 	"\x14FinishReclaimRequest\"\x17\n" +
-	"\x15FinishReclaimResponse\"F\n" +
+	"\x15FinishReclaimResponse\".\n" +
+	"\x13HasLoginNameRequest\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"(\n" +
+	"\x14HasLoginNameResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"&\n" +
+	"\x14MoveLoginNameRequest\x12\x0e\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\"\x17\n" +
+	"\x15MoveLoginNameResponse\"_\n" +
+	"\x14RestoreAccessRequest\x123\n" +
+	"\n" +
+	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
+	"credential\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\tR\x04from\"\x17\n" +
+	"\x15RestoreAccessResponse\"F\n" +
 	"\x14RejectReclaimRequest\x12.\n" +
 	"\x06proved\x18\x01 \x01(\v2\x16.kith.v1.VerifiedProofR\x06proved\"\x17\n" +
 	"\x15RejectReclaimResponse\"\xd1\x02\n" +
@@ -3511,7 +3789,7 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\tNewNumber\x123\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x13.kith.v1.CredentialR\n" +
-	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\xe2\x0f\n" +
+	"credential:V\x9a\xb5\x18R\b\x97\x02\x1a=to change your phone number if you lose access to the old one*\bsecurity0\x01@\x01X\x01J\x04\b\x02\x10\x032\x83\x12\n" +
 	"\x06Logins\x12V\n" +
 	"\x05Begin\x12\x1c.kith.v1.BeginAttemptRequest\x1a\x1d.kith.v1.BeginAttemptResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12J\n" +
 	"\x03Try\x12\x17.kith.v1.TryCodeRequest\x1a\x18.kith.v1.TryCodeResponse\"\x10\x8a\xb5\x18\f\b\x04\x12\x04name(\x01@\x01\x12a\n" +
@@ -3544,7 +3822,10 @@ const file_actors_feature_signin_logins_proto_rawDesc = "" +
 	"\n" +
 	"UsesNumber\x12\x1a.kith.v1.UsesNumberRequest\x1a\x1b.kith.v1.UsesNumberResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12Z\n" +
 	"\rFinishReclaim\x12\x1d.kith.v1.FinishReclaimRequest\x1a\x1e.kith.v1.FinishReclaimResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12\\\n" +
+	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12c\n" +
+	"\fHasLoginName\x12\x1c.kith.v1.HasLoginNameRequest\x1a\x1d.kith.v1.HasLoginNameResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12\\\n" +
+	"\rMoveLoginName\x12\x1d.kith.v1.MoveLoginNameRequest\x1a\x1e.kith.v1.MoveLoginNameResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
+	"\rRestoreAccess\x12\x1d.kith.v1.RestoreAccessRequest\x1a\x1e.kith.v1.RestoreAccessResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
 	"\rRejectReclaim\x12\x1d.kith.v1.RejectReclaimRequest\x1a\x1e.kith.v1.RejectReclaimResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
@@ -3560,7 +3841,7 @@ func file_actors_feature_signin_logins_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_signin_logins_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_actors_feature_signin_logins_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(Ticket_Use)(0),                 // 0: kith.v1.Ticket.Use
 	(*VerifiedProof)(nil),           // 1: kith.v1.VerifiedProof
@@ -3610,97 +3891,110 @@ var file_actors_feature_signin_logins_proto_goTypes = []any{
 	(*UsesNumberResponse)(nil),      // 45: kith.v1.UsesNumberResponse
 	(*FinishReclaimRequest)(nil),    // 46: kith.v1.FinishReclaimRequest
 	(*FinishReclaimResponse)(nil),   // 47: kith.v1.FinishReclaimResponse
-	(*RejectReclaimRequest)(nil),    // 48: kith.v1.RejectReclaimRequest
-	(*RejectReclaimResponse)(nil),   // 49: kith.v1.RejectReclaimResponse
-	(*Attempts)(nil),                // 50: kith.v1.Attempts
-	(*CredentialHolder)(nil),        // 51: kith.v1.CredentialHolder
-	(*FormerHolder)(nil),            // 52: kith.v1.FormerHolder
-	(*BarredName)(nil),              // 53: kith.v1.BarredName
-	(*KnownDevice)(nil),             // 54: kith.v1.KnownDevice
-	(*Reclaim)(nil),                 // 55: kith.v1.Reclaim
-	(*UsedProof)(nil),               // 56: kith.v1.UsedProof
-	(*FormerName)(nil),              // 57: kith.v1.FormerName
-	(*NewNumber)(nil),               // 58: kith.v1.NewNumber
-	(*Attempts_Attempt)(nil),        // 59: kith.v1.Attempts.Attempt
-	(*Credential)(nil),              // 60: kith.v1.Credential
-	(Credential_Method)(0),          // 61: kith.v1.Credential.Method
-	(*SecondFactor)(nil),            // 62: kith.v1.SecondFactor
-	(*SecurityEntry)(nil),           // 63: kith.v1.SecurityEntry
+	(*HasLoginNameRequest)(nil),     // 48: kith.v1.HasLoginNameRequest
+	(*HasLoginNameResponse)(nil),    // 49: kith.v1.HasLoginNameResponse
+	(*MoveLoginNameRequest)(nil),    // 50: kith.v1.MoveLoginNameRequest
+	(*MoveLoginNameResponse)(nil),   // 51: kith.v1.MoveLoginNameResponse
+	(*RestoreAccessRequest)(nil),    // 52: kith.v1.RestoreAccessRequest
+	(*RestoreAccessResponse)(nil),   // 53: kith.v1.RestoreAccessResponse
+	(*RejectReclaimRequest)(nil),    // 54: kith.v1.RejectReclaimRequest
+	(*RejectReclaimResponse)(nil),   // 55: kith.v1.RejectReclaimResponse
+	(*Attempts)(nil),                // 56: kith.v1.Attempts
+	(*CredentialHolder)(nil),        // 57: kith.v1.CredentialHolder
+	(*FormerHolder)(nil),            // 58: kith.v1.FormerHolder
+	(*BarredName)(nil),              // 59: kith.v1.BarredName
+	(*KnownDevice)(nil),             // 60: kith.v1.KnownDevice
+	(*Reclaim)(nil),                 // 61: kith.v1.Reclaim
+	(*UsedProof)(nil),               // 62: kith.v1.UsedProof
+	(*FormerName)(nil),              // 63: kith.v1.FormerName
+	(*NewNumber)(nil),               // 64: kith.v1.NewNumber
+	(*Attempts_Attempt)(nil),        // 65: kith.v1.Attempts.Attempt
+	(*Credential)(nil),              // 66: kith.v1.Credential
+	(Credential_Method)(0),          // 67: kith.v1.Credential.Method
+	(*SecondFactor)(nil),            // 68: kith.v1.SecondFactor
+	(*SecurityEntry)(nil),           // 69: kith.v1.SecurityEntry
 }
 var file_actors_feature_signin_logins_proto_depIdxs = []int32{
-	60, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
+	66, // 0: kith.v1.VerifiedProof.credential:type_name -> kith.v1.Credential
 	0,  // 1: kith.v1.Ticket.use:type_name -> kith.v1.Ticket.Use
 	1,  // 2: kith.v1.Ticket.proves:type_name -> kith.v1.VerifiedProof
-	61, // 3: kith.v1.BeginAttemptRequest.method:type_name -> kith.v1.Credential.Method
-	60, // 4: kith.v1.GetLoginStateResponse.credentials:type_name -> kith.v1.Credential
-	57, // 5: kith.v1.GetLoginStateResponse.former:type_name -> kith.v1.FormerName
-	60, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
+	67, // 3: kith.v1.BeginAttemptRequest.method:type_name -> kith.v1.Credential.Method
+	66, // 4: kith.v1.GetLoginStateResponse.credentials:type_name -> kith.v1.Credential
+	63, // 5: kith.v1.GetLoginStateResponse.former:type_name -> kith.v1.FormerName
+	66, // 6: kith.v1.CreateAccountRequest.first:type_name -> kith.v1.Credential
 	1,  // 7: kith.v1.SignInDeviceRequest.first:type_name -> kith.v1.VerifiedProof
 	1,  // 8: kith.v1.SignInDeviceRequest.second:type_name -> kith.v1.VerifiedProof
 	24, // 9: kith.v1.SignInDeviceRequest.region:type_name -> kith.v1.Region
-	62, // 10: kith.v1.SignInDeviceResponse.second_factor:type_name -> kith.v1.SecondFactor
+	68, // 10: kith.v1.SignInDeviceResponse.second_factor:type_name -> kith.v1.SecondFactor
 	1,  // 11: kith.v1.ConfirmLoginRequest.proved:type_name -> kith.v1.VerifiedProof
 	1,  // 12: kith.v1.StoreCredentialRequest.proved:type_name -> kith.v1.VerifiedProof
 	1,  // 13: kith.v1.AskResetRequest.first:type_name -> kith.v1.VerifiedProof
-	1,  // 14: kith.v1.RejectReclaimRequest.proved:type_name -> kith.v1.VerifiedProof
-	59, // 15: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
-	63, // 16: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
-	24, // 17: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
-	63, // 18: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
-	60, // 19: kith.v1.Reclaim.credential:type_name -> kith.v1.Credential
-	60, // 20: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
-	60, // 21: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
-	3,  // 22: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
-	5,  // 23: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
-	7,  // 24: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
-	9,  // 25: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
-	11, // 26: kith.v1.Logins.Claim:input_type -> kith.v1.ClaimLoginNameRequest
-	13, // 27: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
-	15, // 28: kith.v1.Logins.SetFormerHolder:input_type -> kith.v1.SetFormerHolderRequest
-	17, // 29: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
-	19, // 30: kith.v1.Logins.GetState:input_type -> kith.v1.GetLoginStateRequest
-	21, // 31: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
-	23, // 32: kith.v1.Logins.SignInDevice:input_type -> kith.v1.SignInDeviceRequest
-	26, // 33: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
-	28, // 34: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
-	30, // 35: kith.v1.Logins.StoreCredential:input_type -> kith.v1.StoreCredentialRequest
-	32, // 36: kith.v1.Logins.NameLost:input_type -> kith.v1.LoginNameLostRequest
-	34, // 37: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
-	36, // 38: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
-	38, // 39: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
-	40, // 40: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
-	42, // 41: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
-	44, // 42: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
-	46, // 43: kith.v1.Logins.FinishReclaim:input_type -> kith.v1.FinishReclaimRequest
-	48, // 44: kith.v1.Logins.RejectReclaim:input_type -> kith.v1.RejectReclaimRequest
-	4,  // 45: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
-	6,  // 46: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
-	8,  // 47: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
-	10, // 48: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
-	12, // 49: kith.v1.Logins.Claim:output_type -> kith.v1.ClaimLoginNameResponse
-	14, // 50: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
-	16, // 51: kith.v1.Logins.SetFormerHolder:output_type -> kith.v1.SetFormerHolderResponse
-	18, // 52: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
-	20, // 53: kith.v1.Logins.GetState:output_type -> kith.v1.GetLoginStateResponse
-	22, // 54: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
-	25, // 55: kith.v1.Logins.SignInDevice:output_type -> kith.v1.SignInDeviceResponse
-	27, // 56: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
-	29, // 57: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
-	31, // 58: kith.v1.Logins.StoreCredential:output_type -> kith.v1.StoreCredentialResponse
-	33, // 59: kith.v1.Logins.NameLost:output_type -> kith.v1.LoginNameLostResponse
-	35, // 60: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
-	37, // 61: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
-	39, // 62: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
-	41, // 63: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
-	43, // 64: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
-	45, // 65: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
-	47, // 66: kith.v1.Logins.FinishReclaim:output_type -> kith.v1.FinishReclaimResponse
-	49, // 67: kith.v1.Logins.RejectReclaim:output_type -> kith.v1.RejectReclaimResponse
-	45, // [45:68] is the sub-list for method output_type
-	22, // [22:45] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	66, // 14: kith.v1.RestoreAccessRequest.credential:type_name -> kith.v1.Credential
+	1,  // 15: kith.v1.RejectReclaimRequest.proved:type_name -> kith.v1.VerifiedProof
+	65, // 16: kith.v1.Attempts.attempts:type_name -> kith.v1.Attempts.Attempt
+	69, // 17: kith.v1.KnownDevice.unusual:type_name -> kith.v1.SecurityEntry
+	24, // 18: kith.v1.KnownDevice.region:type_name -> kith.v1.Region
+	69, // 19: kith.v1.KnownDevice.reminder:type_name -> kith.v1.SecurityEntry
+	66, // 20: kith.v1.Reclaim.credential:type_name -> kith.v1.Credential
+	66, // 21: kith.v1.FormerName.credential:type_name -> kith.v1.Credential
+	66, // 22: kith.v1.NewNumber.credential:type_name -> kith.v1.Credential
+	3,  // 23: kith.v1.Logins.Begin:input_type -> kith.v1.BeginAttemptRequest
+	5,  // 24: kith.v1.Logins.Try:input_type -> kith.v1.TryCodeRequest
+	7,  // 25: kith.v1.Logins.Withdraw:input_type -> kith.v1.WithdrawAttemptRequest
+	9,  // 26: kith.v1.Logins.Holder:input_type -> kith.v1.NameHolderRequest
+	11, // 27: kith.v1.Logins.Claim:input_type -> kith.v1.ClaimLoginNameRequest
+	13, // 28: kith.v1.Logins.Release:input_type -> kith.v1.ReleaseNameRequest
+	15, // 29: kith.v1.Logins.SetFormerHolder:input_type -> kith.v1.SetFormerHolderRequest
+	17, // 30: kith.v1.Logins.Bar:input_type -> kith.v1.BarNameRequest
+	19, // 31: kith.v1.Logins.GetState:input_type -> kith.v1.GetLoginStateRequest
+	21, // 32: kith.v1.Logins.Create:input_type -> kith.v1.CreateAccountRequest
+	23, // 33: kith.v1.Logins.SignInDevice:input_type -> kith.v1.SignInDeviceRequest
+	26, // 34: kith.v1.Logins.Rotate:input_type -> kith.v1.RotateRequest
+	28, // 35: kith.v1.Logins.Confirm:input_type -> kith.v1.ConfirmLoginRequest
+	30, // 36: kith.v1.Logins.StoreCredential:input_type -> kith.v1.StoreCredentialRequest
+	32, // 37: kith.v1.Logins.NameLost:input_type -> kith.v1.LoginNameLostRequest
+	34, // 38: kith.v1.Logins.MayRename:input_type -> kith.v1.MayRenameRequest
+	36, // 39: kith.v1.Logins.Remind:input_type -> kith.v1.RemindOfDeviceRequest
+	38, // 40: kith.v1.Logins.AskReset:input_type -> kith.v1.AskResetRequest
+	40, // 41: kith.v1.Logins.EndReset:input_type -> kith.v1.EndResetRequest
+	42, // 42: kith.v1.Logins.TakeNewNumber:input_type -> kith.v1.TakeNewNumberRequest
+	44, // 43: kith.v1.Logins.UsesNumber:input_type -> kith.v1.UsesNumberRequest
+	46, // 44: kith.v1.Logins.FinishReclaim:input_type -> kith.v1.FinishReclaimRequest
+	48, // 45: kith.v1.Logins.HasLoginName:input_type -> kith.v1.HasLoginNameRequest
+	50, // 46: kith.v1.Logins.MoveLoginName:input_type -> kith.v1.MoveLoginNameRequest
+	52, // 47: kith.v1.Logins.RestoreAccess:input_type -> kith.v1.RestoreAccessRequest
+	54, // 48: kith.v1.Logins.RejectReclaim:input_type -> kith.v1.RejectReclaimRequest
+	4,  // 49: kith.v1.Logins.Begin:output_type -> kith.v1.BeginAttemptResponse
+	6,  // 50: kith.v1.Logins.Try:output_type -> kith.v1.TryCodeResponse
+	8,  // 51: kith.v1.Logins.Withdraw:output_type -> kith.v1.WithdrawAttemptResponse
+	10, // 52: kith.v1.Logins.Holder:output_type -> kith.v1.NameHolderResponse
+	12, // 53: kith.v1.Logins.Claim:output_type -> kith.v1.ClaimLoginNameResponse
+	14, // 54: kith.v1.Logins.Release:output_type -> kith.v1.ReleaseNameResponse
+	16, // 55: kith.v1.Logins.SetFormerHolder:output_type -> kith.v1.SetFormerHolderResponse
+	18, // 56: kith.v1.Logins.Bar:output_type -> kith.v1.BarNameResponse
+	20, // 57: kith.v1.Logins.GetState:output_type -> kith.v1.GetLoginStateResponse
+	22, // 58: kith.v1.Logins.Create:output_type -> kith.v1.CreateAccountResponse
+	25, // 59: kith.v1.Logins.SignInDevice:output_type -> kith.v1.SignInDeviceResponse
+	27, // 60: kith.v1.Logins.Rotate:output_type -> kith.v1.RotateResponse
+	29, // 61: kith.v1.Logins.Confirm:output_type -> kith.v1.ConfirmLoginResponse
+	31, // 62: kith.v1.Logins.StoreCredential:output_type -> kith.v1.StoreCredentialResponse
+	33, // 63: kith.v1.Logins.NameLost:output_type -> kith.v1.LoginNameLostResponse
+	35, // 64: kith.v1.Logins.MayRename:output_type -> kith.v1.MayRenameResponse
+	37, // 65: kith.v1.Logins.Remind:output_type -> kith.v1.RemindOfDeviceResponse
+	39, // 66: kith.v1.Logins.AskReset:output_type -> kith.v1.AskResetResponse
+	41, // 67: kith.v1.Logins.EndReset:output_type -> kith.v1.EndResetResponse
+	43, // 68: kith.v1.Logins.TakeNewNumber:output_type -> kith.v1.TakeNewNumberResponse
+	45, // 69: kith.v1.Logins.UsesNumber:output_type -> kith.v1.UsesNumberResponse
+	47, // 70: kith.v1.Logins.FinishReclaim:output_type -> kith.v1.FinishReclaimResponse
+	49, // 71: kith.v1.Logins.HasLoginName:output_type -> kith.v1.HasLoginNameResponse
+	51, // 72: kith.v1.Logins.MoveLoginName:output_type -> kith.v1.MoveLoginNameResponse
+	53, // 73: kith.v1.Logins.RestoreAccess:output_type -> kith.v1.RestoreAccessResponse
+	55, // 74: kith.v1.Logins.RejectReclaim:output_type -> kith.v1.RejectReclaimResponse
+	49, // [49:75] is the sub-list for method output_type
+	23, // [23:49] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_signin_logins_proto_init() }
@@ -3717,7 +4011,7 @@ func file_actors_feature_signin_logins_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_signin_logins_proto_rawDesc), len(file_actors_feature_signin_logins_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   59,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

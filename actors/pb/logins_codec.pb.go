@@ -431,6 +431,66 @@ func (m *FinishReclaimResponse) CloneVT() *FinishReclaimResponse {
 	return ProtoClone(m).(*FinishReclaimResponse)
 }
 
+func (m *HasLoginNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *HasLoginNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *HasLoginNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *HasLoginNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *HasLoginNameRequest) CloneVT() *HasLoginNameRequest {
+	return ProtoClone(m).(*HasLoginNameRequest)
+}
+
+func (m *HasLoginNameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *HasLoginNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *HasLoginNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *HasLoginNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *HasLoginNameResponse) CloneVT() *HasLoginNameResponse {
+	return ProtoClone(m).(*HasLoginNameResponse)
+}
+
+func (m *MoveLoginNameRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *MoveLoginNameRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MoveLoginNameRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MoveLoginNameRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MoveLoginNameRequest) CloneVT() *MoveLoginNameRequest {
+	return ProtoClone(m).(*MoveLoginNameRequest)
+}
+
+func (m *MoveLoginNameResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *MoveLoginNameResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *MoveLoginNameResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *MoveLoginNameResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *MoveLoginNameResponse) CloneVT() *MoveLoginNameResponse {
+	return ProtoClone(m).(*MoveLoginNameResponse)
+}
+
+func (m *RestoreAccessRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *RestoreAccessRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RestoreAccessRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RestoreAccessRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RestoreAccessRequest) CloneVT() *RestoreAccessRequest {
+	return ProtoClone(m).(*RestoreAccessRequest)
+}
+
+func (m *RestoreAccessResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *RestoreAccessResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *RestoreAccessResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *RestoreAccessResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *RestoreAccessResponse) CloneVT() *RestoreAccessResponse {
+	return ProtoClone(m).(*RestoreAccessResponse)
+}
+
 func (m *RejectReclaimRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *RejectReclaimRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *RejectReclaimRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

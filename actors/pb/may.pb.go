@@ -188,7 +188,7 @@ const (
 	Reason_BLOCKED            Reason = 2 // The user has blocked the requester.
 	Reason_EXCEPTION          Reason = 3 // The user has an exception for the requester.
 	Reason_RULE               Reason = 4 // The user's chosen audience, or the default, applies.
-	Reason_MINOR              Reason = 5 // The user is a minor, and either the audience is limited by age or the requester posed as a minor.
+	Reason_MINOR              Reason = 5 // The user is a minor, and the audience is limited by age.
 	Reason_WAVED              Reason = 6 // The two users crossed paths and waved at each other.
 )
 

@@ -299,26 +299,6 @@ func (m *ReviewFollowersResponse) CloneVT() *ReviewFollowersResponse {
 	return ProtoClone(m).(*ReviewFollowersResponse)
 }
 
-func (m *ReviewFollowedRequest) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewFollowedRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewFollowedRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ReviewFollowedRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewFollowedRequest) CloneVT() *ReviewFollowedRequest {
-	return ProtoClone(m).(*ReviewFollowedRequest)
-}
-
-func (m *ReviewFollowedResponse) SizeVT() int                { return ProtoSize(m) }
-func (m *ReviewFollowedResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
-func (m *ReviewFollowedResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
-	return ProtoMarshalToEnd(m, b)
-}
-func (m *ReviewFollowedResponse) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
-func (m *ReviewFollowedResponse) CloneVT() *ReviewFollowedResponse {
-	return ProtoClone(m).(*ReviewFollowedResponse)
-}
-
 func (m *CountFollowersRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *CountFollowersRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *CountFollowersRequest) MarshalToSizedBufferVT(b []byte) (int, error) {

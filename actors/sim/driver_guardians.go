@@ -39,7 +39,7 @@ func (d *driver) planGuardian() {
 	plan("eli", "watch", "Guardians.Invite", &pb.InviteGuardianRequest{})
 	if d.oneIn(3) { // An adult poses as a minor, and the tenant corrects their age.
 		plan("max", "phone", "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: born(15)})
-		plan("eli", "watch", "Contacts.Save", &pb.SaveContactRequest{UserId: "max", FirstName: "Max"})
+		plan("max", "phone", "Friends.SendRequest", &pb.SendFriendRequest{UserId: "eli"})
 		d.planned = append(d.planned, nil, d.ownCall(entity.KeyCaller(tenant, "shop", ""), &pb.CorrectAgeRequest{UserId: "max", BirthDate: born(45)}))
 	}
 	plan("fay", "tablet", "Ages.Report", &pb.ReportAgeRequest{UserId: "eli", Reason: "They are younger"})

@@ -9,13 +9,8 @@ import (
 	"kith/actors/policy"
 )
 
-// Tables for the user's age band, any dispute about it, and adults who posed as minors to the user. Only
-// the ages feature writes to them.
-var (
-	Ages           = entity.OneRow[pb.Age]()
-	AgeCases       = entity.OneRow[pb.AgeCase]()
-	FalseAgeAdults = entity.TableBy[pb.FalseAgeAdultKey]()
-)
+// Ages stores the user's age band. Only the ages feature writes to it.
+var Ages = entity.OneRow[pb.Age]()
 
 // Policy settings for age checks.
 var (
@@ -67,19 +62,10 @@ func AgeRefused(v entity.Viewer, until int64) int64 {
 	return until
 }
 
-// IsSuspended reports whether the user is suspended by the tenant or frozen pending an age check.
+// IsSuspended reports whether the user is suspended by the tenant.
 func IsSuspended(v entity.Viewer) bool {
 	account, _ := Accounts.Get(v)
-	return account.GetSuspendedFor() != "" || FrozenUntil(v) != 0
-}
-
-// FrozenUntil returns when the freeze for an age check expires, in Unix milliseconds, or 0 if the account
-// is not frozen.
-func FrozenUntil(v entity.Viewer) int64 {
-	if doubt, _ := AgeCases.Get(v); doubt.GetFrozen() {
-		return doubt.Until
-	}
-	return 0
+	return account.GetSuspendedFor() != ""
 }
 
 // ageRequirement returns the user's unmet age requirement, or 0.
@@ -94,8 +80,6 @@ func ageRequirement(v entity.Viewer) pb.Requirement {
 		return pb.Requirement_DECLARE_AGE
 	case age.Band != pb.AgeBand_ADULT && BandEnds(age.Band) <= MinAge.Of(v): // min_age was raised after the user signed up.
 		return pb.Requirement_BE_OLDER
-	case FrozenUntil(v) != 0:
-		return pb.Requirement_HAVE_AGE_CHECKED
 	default:
 		return 0
 	}

@@ -18,8 +18,6 @@ var (
 		"a date of birth is required: call Ages.Declare, or add the birthdate claim to the token")
 	errBelowMinimumAge = entity.DefineError(entity.Restricted, "below_minimum_age",
 		"you are too young to use this server")
-	errAgeVerificationRequired = entity.DefineError(entity.Restricted, "age_verification_required",
-		"this account is frozen until the operator has verified your age")
 	errTermsNotAccepted = entity.DefineError(entity.Restricted, "terms_not_accepted",
 		"read and accept the terms of this server before you continue")
 	errAccountDeletionPending = entity.DefineError(entity.Restricted, "account_deletion_pending",

@@ -67,9 +67,6 @@ func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 	if b := blocked(v, other.Caller); b != nil {
 		return Decision{false, pb.Reason_BLOCKED, audience, b.At}
 	}
-	if gaveFalseAge(v, other.Caller) {
-		return Decision{false, pb.Reason_MINOR, audience, 0}
-	}
 	if rule.GetExceptions() > 0 { // Skip the lookup in the common case of no exceptions.
 		e, ok := Exceptions.Get(v, pb.PrivacyExceptionKey{Act: uint32(act), User: other.Number})
 		if ok && e.UserId == other.User {
@@ -91,7 +88,7 @@ func May(v entity.Viewer, other Requester, act pb.PrivacyAction) Decision {
 // a member.
 func MayRead(v entity.Viewer, reader entity.Caller, kind pb.Readers_Kind) bool {
 	switch {
-	case IsErased(v) || HasBlocked(v, reader) || gaveFalseAge(v, reader):
+	case IsErased(v) || HasBlocked(v, reader):
 		return false
 	case kind == pb.Readers_PUBLIC:
 		return !IsMinor(v)
@@ -123,17 +120,6 @@ func allowedByWave(v entity.Viewer, other entity.Caller, act pb.PrivacyAction) b
 func MayKnowWhere(v *entity.View, other entity.Caller) bool {
 	acquainted := AudienceOf(v, pb.PrivacyAction_SEE_NEARBY) == pb.Audience_ACQUAINTED && HasDirect(v, other)
 	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.PrivacyAction_SEE_NEARBY).Allowed
-}
-
-// gaveFalseAge reports whether the user is a minor and other falsely posed as a minor to them. Such a
-// requester is denied everything unless the minor initiates a new friendship. Deleting contacts and
-// exceptions would not suffice: an address book import can restore a contact, and a rule may allow
-// everyone.
-func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
-	if !IsMinor(v) || !FalseAgeAdults.Has(v, pb.FalseAgeAdultKey{User: other.Number}) {
-		return false
-	}
-	return !inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_FRIENDS)
 }
 
 // usesAvatarRule reports whether act falls back to the SEE_PROFILE rule.
@@ -244,7 +230,7 @@ func inAudience(v entity.Viewer, other Requester, audience pb.Audience) bool {
 // IsClose reports whether the user has explicitly chosen other as a friend, contact or guardian, and has
 // not blocked them.
 func IsClose(v entity.Viewer, other entity.Caller) bool {
-	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other) && !gaveFalseAge(v, other)
+	return inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_CONTACTS) && !HasBlocked(v, other)
 }
 
 func isGuardian(v entity.Viewer, other entity.Caller) bool {
@@ -290,5 +276,5 @@ func DecideContact(v entity.Viewer, other Requester, act pb.PrivacyAction) Conta
 // MayIgnoringOverrides reports whether other could perform act if there were no block or exception.
 // Responses to a blocked user must match this result, so that the block stays undetectable.
 func MayIgnoringOverrides(v entity.Viewer, other Requester, act pb.PrivacyAction) bool {
-	return inAudience(v, other, AudienceOf(v, act)) && !gaveFalseAge(v, other.Caller)
+	return inAudience(v, other, AudienceOf(v, act))
 }

@@ -11,9 +11,6 @@ import (
 //   - After an AgeChanged event with Rechecked set, pass all related users to Recheck.
 //   - Before a RecheckRequest from any feature, end the relationships with the users that FailingRecheck
 //     returns.
-//
-// Rows that only grant permissions, such as contacts, need neither hook, because May denies anyone who
-// gave the user a false age.
 
 // RecheckBatch limits the users in one RecheckRequest. Each costs up to 30 rows and 5 tells.
 const RecheckBatch = 25

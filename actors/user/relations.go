@@ -5,12 +5,12 @@ import (
 	"kith/actors/pb"
 )
 
-// Contacts, privacy exceptions and false-age records refer to a user ID, and must be deleted when that
+// Contacts and privacy exceptions refer to a user ID, and must be deleted when that
 // user is erased. While any of them exists, each of the two users stores a DataLocation that points to the
 // other. No method or event exposes this relation.
 
-// SyncRelation updates the relation with the user numbered other. Call it after changing a contact,
-// exception or false-age record for that user. It sends at most one tell.
+// SyncRelation updates the relation with the user numbered other. Call it after changing a contact or
+// an exception for that user. It sends at most one tell.
 func SyncRelation(tx *entity.Tx, other uint64) {
 	now := grantsPrivilege(tx, other)
 	EditRelation(tx, other, func(tie *pb.DataLocation) {
@@ -22,7 +22,7 @@ func SyncRelation(tx *entity.Tx, other uint64) {
 }
 
 func grantsPrivilege(v entity.Viewer, other uint64) bool {
-	if Contacts.Has(v, pb.SavedContactKey{User: other}) || FalseAgeAdults.Has(v, pb.FalseAgeAdultKey{User: other}) {
+	if Contacts.Has(v, pb.SavedContactKey{User: other}) {
 		return true
 	}
 	for key := range Rules.Scan(v, nil) {

@@ -50,8 +50,6 @@ func Required(v entity.Viewer) *entity.Error {
 		return errAgeDeclarationRequired
 	case pb.Requirement_BE_OLDER:
 		return errBelowMinimumAge
-	case pb.Requirement_HAVE_AGE_CHECKED:
-		return errAgeVerificationRequired
 	case pb.Requirement_ACCEPT_TERMS:
 		return errTermsNotAccepted
 	case pb.Requirement_HAVE_GUARDIAN:

@@ -196,7 +196,7 @@ type Tenant struct {
 	// Default: the built-in map.
 	Areas string `toml:"areas"`
 	// RunBy is the operator's name and contact details, such as "Harbor Club, help@harbor.example". It is
-	// shown to users who are suspended, frozen or underage.
+	// shown to users who are suspended or underage.
 	RunBy string `toml:"run_by"`
 	// Webhook receives the events of the tenant's conversations. Default: none.
 	Webhook outbound.Webhook `toml:"webhook"`

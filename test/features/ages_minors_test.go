@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -58,14 +57,9 @@ func TestAges_ChildLocksNoDeviceOfSameName(t *testing.T) {
 
 const adult = "1990-01-02"
 
-func (s *server) reportAge(by, of entity.Caller, reason string) {
+func (s *server) ageBand(of entity.Caller) pb.AgeBand {
 	s.T.Helper()
-	do[*pb.ReportAgeResponse](s, by, "Ages.Report", &pb.ReportAgeRequest{UserId: of.User, Reason: reason})
-}
-
-func (s *server) ageReports(of entity.Caller) *pb.AgeReportsResponse {
-	s.T.Helper()
-	return do[*pb.AgeReportsResponse](s, moderator, "Ages.Reports", &pb.AgeReportsRequest{UserId: of.User})
+	return do[*pb.GetAgeResponse](s, of, "Ages.Get", &pb.GetAgeRequest{}).Band
 }
 
 // contacts returns three people whom somebody has saved.
@@ -78,71 +72,6 @@ func (s *server) contacts(of entity.Caller) (all []entity.Caller) {
 	return all
 }
 
-func TestAges_AutoAcceptedFriendsCannotFreezeAccount(t *testing.T) {
-	t.Parallel()
-	for rule, want := range map[pb.FriendRules_Rule]bool{pb.FriendRules_AT_ONCE: false, pb.FriendRules_CONFIRM: true} {
-		s := newServerWithAges(t)
-		ann, _ := s.declareAge("ann", adult)
-		do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: rule})
-		for i := range 3 {
-			friend, _ := s.declareAge(fmt.Sprint("friend", i), adult)
-			do[*pb.SendFriendResponse](s, friend, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "ann"})
-			do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: friend.User})
-			s.reportAge(friend, ann, "a child")
-		}
-		if frozen := s.ageReports(ann).FrozenUntil != 0; frozen != want {
-			t.Errorf("%s: frozen = %v, want %v", rule, frozen, want)
-		}
-	}
-}
-
-func TestAges_ReportsFreezeAccountOnce(t *testing.T) {
-	t.Parallel()
-	s := newServerWithAges(t)
-	ann, _ := s.declareAge("ann", adult)
-	all := s.contacts(ann)
-	for _, want := range []bool{true, false} {
-		for _, c := range all {
-			s.reportAge(c, ann, "a child")
-		}
-		if got := s.ageReports(ann); len(got.Reports) != 3 || got.FrozenUntil != 0 != want {
-			t.Errorf("%v, want three reports, and frozen = %v", got, want)
-		}
-		s.WaitAndSettle(15 * 24 * time.Hour)
-	}
-}
-
-func TestAges_FormerContactsCannotFreezeAccount(t *testing.T) {
-	t.Parallel()
-	s := newServerWithAges(t)
-	ann, _ := s.declareAge("ann", adult)
-	all := s.contacts(ann)
-	s.reportAge(all[0], ann, "a child")
-	s.reportAge(all[1], ann, "a child")
-	s.Block(ann, all[0])
-	if s.reportAge(all[2], ann, "a child"); s.ageReports(ann).FrozenUntil != 0 {
-		t.Error("ann is frozen")
-	}
-}
-
-func TestAges_LaterReportsKeepEarlierOnes(t *testing.T) {
-	t.Parallel()
-	s := newServerWithAges(t)
-	kim, _ := s.declareAge("kim", adult)
-	teacher := s.SignUp("teacher")
-	s.reportAge(teacher, kim, "in my class")
-	for i := range 20 {
-		s.reportAge(s.SignUp(fmt.Sprint("noise", i)), kim, "lol")
-	}
-	if got := s.ageReports(kim).Reports; got[0].Reason != "in my class" {
-		t.Errorf("the reports are %v", got)
-	}
-	do[*pb.DismissAgeReportsResponse](s, moderator, "Ages.Dismiss", &pb.DismissAgeReportsRequest{UserId: "kim"})
-	if s.reportAge(teacher, kim, "here is proof"); len(s.ageReports(kim).Reports) != 1 {
-		t.Error("a report with new evidence has not arrived")
-	}
-}
-
 func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
 	t.Parallel()
 	s := newServerWithAges(t)
@@ -150,8 +79,8 @@ func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
 	connect := &pb.ConnectDeviceRequest{BirthDate: 19900102}
 	s.CallInternal(kim, "Devices.Connect", connect)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.CallInternal(kim, "Devices.Connect", connect); s.ageReports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
-		t.Errorf("the band is %s", s.ageReports(kim).Band)
+	if s.CallInternal(kim, "Devices.Connect", connect); s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.ageBand(kim))
 	}
 }
 
@@ -160,8 +89,8 @@ func TestAges_ConfirmationOverridesLaterToken(t *testing.T) {
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.ageReports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
-		t.Errorf("the band is %s", s.ageReports(kim).Band)
+	if s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.ageBand(kim) != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.ageBand(kim))
 	}
 }
 
@@ -336,5 +265,20 @@ func TestAges_TokenMarksMinorWithoutAgePrompt(t *testing.T) {
 		if age.Asked || age.Band != c.want || offered == (c.want == pb.AgeBand_FROM_14_TO_15) {
 			t.Errorf("after a token with %d the age is %v, want %v; encounters are offered: %t", c.born, age, c.want, offered)
 		}
+	}
+}
+
+func TestAges_ReportsHaveDailyQuota(t *testing.T) {
+	t.Parallel()
+	s := newServerWithAges(t)
+	ann, kim := s.SignUp("ann"), s.SignUp("kim")
+	accepted := 0
+	for range 30 {
+		if _, err := s.Try(ann, "Ages.Report", &pb.ReportAgeRequest{UserId: kim.User, Reason: "a child"}); err == nil {
+			accepted++
+		}
+	}
+	if accepted != 20 {
+		t.Errorf("%d reports were accepted, want 20", accepted)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -138,6 +137,9 @@ func (c ageCorrection) survives(s *server, name string, said int) bool {
 // mayStay lists what outlasts a correction, although the right age would have prevented it.
 func (c ageCorrection) mayStay() bool {
 	chosen := c.ground == "friends" || c.relationship.name == "accepted friendship" // Then the friend may do what friends may.
+	if c.isFalseAge() && c.relationship.name == "group without another tie" {
+		return true // Staff decide, in the case that the correction opens.
+	}
 	return c.relationship.name == "answered chat" || c.relationship.name == "answered group" || chosen && !c.isFalseAge()
 }
 
@@ -214,51 +216,6 @@ func TestAges_ComingOfAgeIsNoFalseAge(t *testing.T) {
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: date.Format("2006-01-02")})
 	if len(s.friends(kim)) != 1 {
 		t.Error("the friendship has ended")
-	}
-}
-
-func TestAges_FalseAgeCountsAfterFalseBirthday(t *testing.T) {
-	t.Parallel()
-	for _, days := range []int{0, 40} {
-		for _, by := range []string{"operator", "token"} {
-			for _, honest := range []bool{false, true} {
-				s := newServerWithAges(t)
-				said := s.Now().AddDate(-18, 0, 5)
-				eve, _ := s.declareAge("eve", said.Format(time.DateOnly))
-				kim, _ := s.declareAge("kim", "2011-06-15")
-				s.befriendIfHeard(eve, kim)
-				s.WaitAndSettle(time.Duration(days) * 24 * time.Hour)
-				is := said
-				if !honest {
-					is = said.AddDate(-27, 0, 0)
-				}
-				if by == "token" {
-					s.CallInternal(eve, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: uint32(is.Year()*10000 + int(is.Month())*100 + is.Day())})
-				} else {
-					do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: is.Format(time.DateOnly)})
-				}
-				if stays := len(s.friends(kim)) == 1; stays != honest {
-					t.Errorf("after %d days, by the %s, honest = %v: the friendship stays = %v", days, by, honest, stays)
-				}
-			}
-		}
-	}
-}
-
-func TestAges_FalseAgeEndsInvitationsOfFormerFriends(t *testing.T) {
-	t.Parallel()
-	s := newServerWithAges(t)
-	eve, _ := s.declareAge("eve", "2011-06-15")
-	kim, _ := s.declareAge("kim", "2011-06-15")
-	s.befriendIfHeard(eve, kim)
-	group := s.createClosedGroup(eve, "kim")
-	do[*pb.LeaveResponse](s, kim, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
-	s.invite(eve, group, "kim")
-	do[*pb.RemoveFriendResponse](s, eve, "Friends.Remove", &pb.RemoveFriendRequest{UserId: "kim"})
-	before := s.invitations(kim)
-	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
-	if after := s.invitations(kim); before != 1 || after != 0 {
-		t.Errorf("kim has %d invitations before and %d afterwards, want 1 and 0", before, after)
 	}
 }
 

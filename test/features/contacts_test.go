@@ -128,9 +128,7 @@ func TestContacts_FindsNameAmongThousand(t *testing.T) {
 
 func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
 	t.Parallel()
-	s, kim, eve := newFalseAgeServer(t)
-	accessGrants["imported contact"](s, kim, eve)
-	s.correctToAdult(eve)
+	s, kim, eve := newImportedContact(t)
 	do[*pb.DeleteAccountResponse](s, eve, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: eve.User})
 	again := s.SignUp("leo")
 	s.signIn(again, bobsNumber)
@@ -145,8 +143,7 @@ func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
 
 func TestContacts_AddressBookForgetsRemovedContact(t *testing.T) {
 	t.Parallel()
-	s, kim, eve := newFalseAgeServer(t)
-	accessGrants["imported contact"](s, kim, eve)
+	s, kim, eve := newImportedContact(t)
 	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})
 	s.WithView(kim, func(v *entity.View) {
 		for _, row := range entity.TableBy[pb.ImportedContactKey]().Scan(v, nil) {
@@ -155,4 +152,36 @@ func TestContacts_AddressBookForgetsRemovedContact(t *testing.T) {
 			}
 		}
 	})
+}
+
+var contactActs = []pb.PrivacyAction{pb.PrivacyAction_SEND_MESSAGE, pb.PrivacyAction_INVITE, pb.PrivacyAction_FOLLOW}
+
+func (s *server) openTo(c entity.Caller, audience pb.Audience) {
+	for _, act := range contactActs {
+		do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: audience})
+	}
+}
+
+func (s *server) saveContact(by, who entity.Caller) {
+	do[*pb.SaveContactResponse](s, by, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: "Leo"})
+}
+
+func (s *server) importBob(c entity.Caller) {
+	do[*pb.GiveConsentResponse](s, c, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
+	do[*pb.ImportContactsResponse](s, c, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Leo"}}})
+}
+
+// newImportedContact returns a server on which kim's address book has made eve her contact.
+func newImportedContact(t *testing.T) (s *server, kim, eve entity.Caller) {
+	s = newServer(t)
+	kim, eve = s.SignUp("kim"), s.SignUp("eve")
+	s.signIn(eve, bobsNumber)
+	s.signIn(kim, 15550000009)
+	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
+	s.importBob(kim)
+	s.WaitAndSettle(time.Minute)
+	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 1 {
+		t.Fatalf("kim has the contacts %v, want eve", got)
+	}
+	return s, kim, eve
 }

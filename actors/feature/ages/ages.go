@@ -1,8 +1,7 @@
 // Package ages enforces a minimum age and identifies minors. It stores the age band, never the
 // birth date.
 //
-// reports.go handles reports of underage users, review.go the tenant's decisions, and recheck.go
-// the effects of a corrected age.
+// cases.go lets users report an age and staff decide on it. corrections.go applies a corrected age.
 package ages
 
 import (
@@ -10,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -19,25 +19,17 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Command(declare),
 	entity.Query(get),
 	entity.Command(advanceBand),
-	entity.Command(recheck),
-	entity.After(onAgeChanged),
-	entity.Command(recheckPrivileges),
-	entity.Before(beforeForgetRelation),
 
 	entity.Command(report),
-	entity.Command(receiveReport),
-	entity.Command(expireReports),
-	entity.After(onAccountErased),
-	entity.Command(deleteReportText),
-	entity.Command(updateQueue),
+	entity.Query(review),
+	entity.Query(getBand),
+	trust.DefineOutcome(pb.CaseDecision_CORRECT_AGE, correctAgeOutcome),
+	trust.DefineOutcome(pb.CaseDecision_ERASE_UNDERAGE, eraseUnderageOutcome),
 
-	entity.Query(listReported),
-	entity.Query(reportsAbout),
-	entity.Query(reportText),
 	entity.Command(correct),
-	entity.Command(dismiss),
+	entity.Command(eraseUnderage),
+	entity.Command(recheck),
 
-	entity.Before(beforeDeleteAccount),
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
 }, SimHints: entity.SimHints{
@@ -56,7 +48,7 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	age, born, err := ageOf(tx, req.BirthDate, req.Country)
+	age, err := ageOf(tx, req.BirthDate, req.Country)
 	if err != nil {
 		return nil, err
 	}
@@ -73,23 +65,23 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	case band != pb.AgeBand_AGE_UNKNOWN:
 		return nil, errBirthDateAlreadySet
 	}
-	return storeFirstAge(tx, age, born)
+	return storeFirstAge(tx, age)
 }
 
-// ageOf validates a birth date and country, and returns the Age row for them and the parsed date.
-func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Time, err error) {
+// ageOf validates a birth date and country, and returns the Age row for them.
+func ageOf(tx *entity.Tx, birthDate, country string) (*pb.Age, error) {
 	if err := requireAges(tx); err != nil {
-		return nil, born, err
+		return nil, err
 	}
-	born, err = time.Parse(time.DateOnly, birthDate)
+	born, err := time.Parse(time.DateOnly, birthDate)
 	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-maxAge, 0, 0)) {
-		return nil, born, errInvalidBirthDate
+		return nil, errInvalidBirthDate
 	}
 	least, err := minAgeIn(tx, country)
 	if err != nil {
-		return nil, born, err
+		return nil, err
 	}
-	return bandOf(tx, born, least), born, nil
+	return bandOf(tx, born, least), nil
 }
 
 func requireAges(v entity.Viewer) error {
@@ -100,7 +92,7 @@ func requireAges(v entity.Viewer) error {
 }
 
 // storeFirstAge stores a user's first declared age, unless their device has an underage lockout.
-func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, error) {
+func storeFirstAge(tx *entity.Tx, age *pb.Age) (*pb.DeclareAgeResponse, error) {
 	device := deviceName(tx.Caller().Device)
 	refusal, err := entity.Ask[*pb.DeviceRefusalResponse](tx, &pb.DeviceRefusalRequest{Name: device})
 	if err != nil {
@@ -112,7 +104,7 @@ func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeRe
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	set(tx, age, born)
+	set(tx, age)
 	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key is shared by all users, so never lock it out.
 		blockDevice(tx, tx.Caller().Device, age.RefusedUntil)
 	}
@@ -142,7 +134,7 @@ func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 		return err
 	}
 	if !known.GetCorrected() && (age.RefusedUntil == 0 || user.AgeRefused(tx, known.GetRefusedUntil()) == 0) {
-		set(tx, age, born)
+		set(tx, age)
 	}
 	return nil
 }
@@ -164,19 +156,13 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 }
 
 // set stores age if it has changed or is the operator's first correction, and sets the timer for the end
-// of the band. born is zero when the user has simply aged into the next band.
-func set(tx *entity.Tx, age *pb.Age, born time.Time) {
+// of the band.
+func set(tx *entity.Tx, age *pb.Age) {
 	old, _ := user.Ages.Get(tx)
-	falseAge := age.Band == pb.AgeBand_ADULT && becameAdultEarlier(old, born)
-	if age.Band == pb.AgeBand_ADULT && !falseAge { // Drop MinorUntil after a false age, or every token would detect it again.
-		age.MinorUntil = minorUntil(old)
-	}
-	if !falseAge && old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
+	if old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
-	corrects := age.Corrected
-	age.Checked, age.Corrected, age.WasFrozen = old.GetChecked(), old.GetCorrected() || corrects, old.GetWasFrozen()
-	age.AdultSince = old.GetAdultSince()
+	age.Corrected, age.AdultSince = age.Corrected || old.GetCorrected(), old.GetAdultSince()
 	if user.IsMinor(tx) && age.Band == pb.AgeBand_ADULT {
 		age.AdultSince = tx.Now().UnixMilli()
 	}
@@ -186,8 +172,12 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	} else {
 		tx.CancelTimer(nil, &pb.AdvanceAgeBandRequest{})
 	}
-	if falseAge || old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, Rechecked: falseAge || tightens(tx, old, age)})
+	falseAge := age.Band == pb.AgeBand_ADULT && cannotBeAdult(tx, old)
+	if falseAge {
+		reportUser(tx, user.Accounts.Edit(tx).UserId, &pb.CaseEntry{Reason: pb.Case_CHILD_SAFETY, Text: falseAgeReport})
+	}
+	if old.GetBand() != age.Band {
+		tx.Emit(&pb.AgeChanged{Band: age.Band, Rechecked: falseAge || tightens(tx, old)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})
@@ -210,7 +200,7 @@ func advanceBand(tx *entity.Tx, _ *pb.AdvanceAgeBandRequest) (*pb.AdvanceAgeBand
 			years := user.BandEnds(next.Band) - user.BandEnds(known.Band)
 			next.EndsAt = time.UnixMilli(known.EndsAt).UTC().AddDate(years, 0, 0).UnixMilli()
 		}
-		set(tx, next, time.Time{}) // If the next band has also ended, its timer fires immediately.
+		set(tx, next) // If the next band has also ended, its timer fires immediately.
 	}
 	return &pb.AdvanceAgeBandResponse{}, nil
 }
@@ -222,6 +212,6 @@ func get(v *entity.View, _ *pb.GetAgeRequest) (*pb.GetAgeResponse, error) {
 	known, _ := user.Ages.Get(v)
 	return &pb.GetAgeResponse{
 		Asked: user.AskAge.Of(v), Band: known.GetBand(), RefusedUntil: user.AgeRefused(v, known.GetRefusedUntil()),
-		CountryAsked: user.AskAge.Of(v) && byCountry.Of(v), FrozenUntil: user.FrozenUntil(v), Guardians: user.AskAge.Of(v) && user.GuardianAge.Of(v) > 0,
+		CountryAsked: user.AskAge.Of(v) && byCountry.Of(v), Guardians: user.AskAge.Of(v) && user.GuardianAge.Of(v) > 0,
 	}, nil
 }

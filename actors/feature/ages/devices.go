@@ -25,22 +25,6 @@ func blockDevice(tx *entity.Tx, device string, until int64) {
 	}
 }
 
-// blockAllDevices applies the underage lockout to all of the user's devices.
-func blockAllDevices(tx *entity.Tx) {
-	for key := range user.Devices.Scan(tx, nil) {
-		blockDevice(tx, key.Device, tx.Now().Add(user.AgeRetryDelay.Of(tx)).UnixMilli())
-	}
-}
-
-// beforeDeleteAccount prevents a frozen user from evading review by deleting the account and immediately
-// signing up again.
-func beforeDeleteAccount(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
-	if user.FrozenUntil(tx) != 0 {
-		blockAllDevices(tx)
-	}
-	return nil
-}
-
 func refuseDevice(tx *entity.Tx, req *pb.RefuseDeviceRequest) (*pb.RefuseDeviceResponse, error) {
 	refusals.Put(tx, &pb.AgeRefusal{Until: req.Until})
 	return &pb.RefuseDeviceResponse{}, nil

@@ -127,6 +127,7 @@ func apply(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, d 
 func recordDecision(tx *entity.Tx, c *pb.Case, reviewer trust.Reviewer, action string, entry *pb.CaseEntry, d *pb.CaseDecision) {
 	entry.Text, entry.Decision = d.Statement, d.CloneVT()
 	entry.Decision.Statement = ""
+	entry.Decision.BirthDate, entry.Decision.LostUserId = "", "" // The history must not keep this personal data.
 	record(tx, c, reviewer, action+"."+strings.ToLower(d.Outcome.String()), entry)
 	c.DecisionSeq = c.LastSeq
 }

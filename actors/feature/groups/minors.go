@@ -9,10 +9,10 @@ import (
 	"kith/actors/user"
 )
 
-// onAgeChanged rechecks the user's inviters after an age correction. It then starts a review of the user's
-// conversations, which store who added or invited whom.
+// onAgeChanged rechecks a minor's inviters after an age correction. It then starts a review of the user's
+// conversations, which store who added them.
 func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rechecked {
+	if !changed.Rechecked || !user.IsMinor(tx) {
 		return nil
 	}
 	var people []string
@@ -35,7 +35,7 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 	rows := 0
 	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
 		if d.Peer == "" {
-			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId(), Minor: user.IsMinor(tx)})
+			tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.ReviewAddedRequest{UserId: account.GetUserId()})
 		}
 		if rows++; rows == limit {
 			tx.Continue(&pb.ReviewJoinedRequest{Cursor: entity.Cursor(key.Conversation)})
@@ -45,37 +45,15 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 	return &pb.ReviewJoinedResponse{}, nil
 }
 
-// reviewAdded triggers age rechecks for one conversation. For a minor, it rechecks the user who added
-// them. For an adult, it rechecks a batch of the users they added or invited. Members who have
-// participated are skipped, because they chose to stay.
+// reviewAdded rechecks the user who added a minor, unless the minor chose to stay by participating.
 func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
-	subject, here := conversation.Member(tx, req.UserId)
-	if err != nil || subject == nil || conversation.Of(tx).GetType() == pb.Conversation_PAGE {
-		return &pb.ReviewAddedResponse{}, err
+	minor, here := conversation.Member(tx, req.UserId)
+	if !here || conversation.Of(tx).GetType() == pb.Conversation_PAGE || conversation.IsActiveMember(tx, req.UserId) {
+		return &pb.ReviewAddedResponse{}, nil
 	}
-	var people []string
-	if req.Invited {
-		page, cursor := entity.TakePage(invitedPeople.ScanAfter(tx, nil, pb.InvitedPersonKey{User: after}), limit, func(k pb.InvitedPersonKey) uint64 { return k.User })
-		for _, row := range page {
-			if row.By == subject.Number || slices.Contains(row.Earlier, subject.Number) {
-				people = append(people, row.UserId)
-			}
-		}
-		if cursor != "" {
-			tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: true})
-		}
-	} else if !req.Minor {
-		page, cursor := conversation.MembersAfter(tx, after, limit)
-		people = slices.DeleteFunc(page, func(id string) bool {
-			m, _ := conversation.Member(tx, id)
-			return m.GetAddedBy() != subject.Number || conversation.IsActiveMember(tx, id)
-		})
-		tx.Continue(&pb.ReviewAddedRequest{UserId: req.UserId, Cursor: cursor, Invited: cursor == ""})
-	} else if by := conversation.Name(tx, subject.AddedBy); here && !conversation.IsActiveMember(tx, req.UserId) && entity.ValidUserID(by) {
-		people = []string{by}
+	if by := conversation.Name(tx, minor.AddedBy); entity.ValidUserID(by) {
+		user.Recheck(tx, entity.User(tx.Self().Tenant, req.UserId), []string{by})
 	}
-	user.Recheck(tx, entity.User(tx.Self().Tenant, req.UserId), people)
 	return &pb.ReviewAddedResponse{}, nil
 }
 

@@ -31,7 +31,6 @@ var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Query(list),
 	entity.After(endIfOldEnough),
 	entity.After(resignIfMinor),
-	entity.After(recheckWards),
 	entity.After(onAccountErased),
 	entity.Before(beforeForgetRelation),
 }, SimHints: entity.SimHints{
@@ -122,20 +121,6 @@ func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 		wards.DeleteAll(tx, nil)
 		tx.Emit(&pb.WardsChanged{})
 	}
-	return nil
-}
-
-// recheckWards triggers Recheck for the wards of a guardian whose age was corrected. The guardianships are
-// kept, because ending them would lock the wards out.
-func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
-	if !changed.Rechecked || user.IsMinor(tx) {
-		return nil
-	}
-	var people []string
-	for _, w := range wards.Scan(tx, nil) {
-		people = append(people, w.UserId)
-	}
-	user.Recheck(tx, tx.Self(), people)
 	return nil
 }
 

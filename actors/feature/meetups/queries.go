@@ -101,7 +101,7 @@ func isProtectedMinor(v entity.Viewer, organiser string) bool {
 
 // mayReceiveAddress reports whether the caller may see an address entered by the organizer. Addresses are
 // not moderated, so a minor sees one only if they know the organizer, or if the organizer is a moderator
-// who has not given them a false age.
+// whom they have not blocked.
 func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	if organiser == v.Caller().User {
 		return true

@@ -17,9 +17,6 @@ func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if page, has := ownPage(tx); has {
 		tx.Tell(page, &pb.ReviewFollowersRequest{})
 	}
-	if !user.IsMinor(tx) { // Minors may follow anyone.
-		tx.Continue(&pb.ReviewFollowedRequest{})
-	}
 	return nil
 }
 
@@ -50,20 +47,6 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 		tx.Continue(next)
 	}
 	return &pb.ReviewFollowersResponse{}, nil
-}
-
-// reviewFollowed submits a batch of followed users for an age recheck.
-func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFollowedResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
-	if err != nil {
-		return nil, err
-	}
-	people, cursor := followedAfter(tx, after, limit)
-	user.Recheck(tx, tx.Self(), people)
-	if cursor != "" {
-		tx.Continue(&pb.ReviewFollowedRequest{Cursor: cursor})
-	}
-	return &pb.ReviewFollowedResponse{}, nil
 }
 
 // beforeRecheck removes users who fail the age recheck from this user's page, as a block would. If they

@@ -35,7 +35,6 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 
 	entity.After(onAgeChanged),
 	entity.Command(reviewFollowers),
-	entity.Command(reviewFollowed),
 	entity.Before(beforeRecheck),
 
 	entity.Command(count),

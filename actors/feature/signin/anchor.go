@@ -15,9 +15,8 @@ import (
 // these is the recovery credential ("anchor" in the code).
 //
 // It can recover the account (see reclaim.go) even within account_reclaim_window after its removal, and
-// bypasses a second password added within that window. Removing any other credential is final. The next
-// recovery credential in line does not have this protection yet, so it cannot be replaced until it takes
-// over.
+// bypasses a second password added within that window. Removing any other credential is final. An owner who
+// cannot use it contacts support (see restore.go).
 
 var reclaimWindow = policy.NewDuration("account_reclaim_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long an account's recovery credential (its oldest email address, phone number or external account) can recover the " +
@@ -63,21 +62,11 @@ func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Method == b.Method && a.Name == b.Name }
 
-// nextAnchor returns the credential that becomes the recovery credential when the former one expires, or
-// nil.
-func nextAnchor(v entity.Viewer) *pb.Credential {
-	f, name := formerAnchor(v), oldestName(v)
-	if f == nil || name == nil || name.AddedAt > f.LeftAt && slices.ContainsFunc(listed(v), precedes(name)) {
-		return nil
-	}
-	return name
-}
-
 // tooWeak reports whether p cannot authorize credential changes. That applies to every login name,
-// including the recovery email, while the current or next recovery credential is not a login name.
+// including the recovery email, while the recovery credential is not a login name.
 // Otherwise an attacker could use a code to replace the password, which cannot be undone.
 func tooWeak(v entity.Viewer, p *pb.VerifiedProof) bool {
-	return p.Credential.Method.Leads() && (!anchor(v).GetMethod().Leads() || formerAnchor(v) != nil && nextAnchor(v) == nil)
+	return p.Credential.Method.Leads() && !anchor(v).GetMethod().Leads()
 }
 
 // formerAnchor returns the removed recovery credential if it can still recover the account, or nil.
@@ -98,42 +87,20 @@ func hasNewSecondPassword(v entity.Viewer) bool {
 	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetMethod().Leads()
 }
 
-// beforeAdding updates the account recovery state before c is added. It fails if c would replace a
-// protected credential.
-func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
+// beforeAdding updates the account recovery state before c is added.
+func beforeAdding(tx *entity.Tx, c *pb.Credential) {
 	old := user.Credential(tx, c.Method)
 	switch {
 	case c.Method == pb.Credential_SECOND_PASSWORD && (old == nil || tx.Caller().Key() != ""):
 		own := user.Credentials.Edit(tx)
 		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
-		// The successor of a removed recovery credential also gets a full recovery window.
-		if own.GuardsFrom = max(own.LockedAt, formerAnchor(tx).GetUntil()) + reclaimWindow.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
+		if own.GuardsFrom = own.LockedAt + reclaimWindow.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
 			own.GuardsFrom = 0
 		}
 		user.Credentials.Put(tx, own)
 	case old != nil && !allowsMultiple(c.Method) && !same(formerAnchor(tx).GetCredential(), c):
-		return beforeDisplacing(tx, old)
+		keepFormerAnchor(tx, old)
 	}
-	return nil
-}
-
-// beforeDisplacing checks that c may be replaced or removed, and preserves it if it is the recovery
-// credential.
-func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
-	if err := requireNotNextAnchor(tx, c); err != nil {
-		return err
-	}
-	keepFormerAnchor(tx, c)
-	return nil
-}
-
-// requireNotNextAnchor returns an error if c is next in line to be the recovery credential. Server keys
-// are exempt.
-func requireNotNextAnchor(v entity.Viewer, c *pb.Credential) error {
-	if c != nil && same(nextAnchor(v), c) && v.Caller().Key() == "" {
-		return errCredentialLocked.With(user.TimeLabel(formerAnchor(v).Until))
-	}
-	return nil
 }
 
 // keepFormerAnchor starts the recovery window if c, which is about to be removed, is the recovery

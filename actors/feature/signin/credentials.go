@@ -85,9 +85,7 @@ func storeCredential(tx *entity.Tx, req *pb.StoreCredentialRequest) (*pb.StoreCr
 		if len(listed(tx)) == 0 {
 			setConfirmed(tx) // After the first credential, allow adding more without Confirm.
 		}
-		if err := beforeAdding(tx, c); err != nil {
-			return nil, err
-		}
+		beforeAdding(tx, c)
 		replace(tx, c, req.Replaces)
 		applyServerOverride(tx)
 		noteNumber(tx, req.Proved)
@@ -153,7 +151,7 @@ func add(tx *entity.Tx, c *pb.Credential, replaces string) {
 	}
 	own.Credentials = append(own.Credentials, c)
 	if c.Method.Leads() {
-		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: replaces})
+		tx.Tell(entity.Name(tx.Self().Tenant, c.Name), &pb.ClaimLoginNameRequest{Name: c.Name, Replaces: replaces, UserId: user.Accounts.Edit(tx).UserId})
 	}
 	changed(tx, own, c.Method, what)
 }
@@ -207,9 +205,7 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 				own.NumberRemovedAt = tx.Now().UnixMilli()
 				user.Credentials.Put(tx, own)
 			}
-			if err := beforeDisplacing(tx, c); err != nil {
-				return nil, err
-			}
+			keepFormerAnchor(tx, c)
 			drop(tx, c)
 			applyServerOverride(tx)
 			endConfirmations(tx)
@@ -283,7 +279,7 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// barName prevents a suspended, frozen or underage user from reusing a removed login name for a new
+// barName prevents a suspended or underage user from reusing a removed login name for a new
 // account.
 func barName(tx *entity.Tx, c *pb.Credential) {
 	if req := barFor(tx); req != nil {
@@ -291,12 +287,12 @@ func barName(tx *entity.Tx, c *pb.Credential) {
 	}
 }
 
-// barFor returns the request that bars the user's login names, or nil unless the user is suspended, frozen
+// barFor returns the request that bars the user's login names, or nil unless the user is suspended
 // or underage.
 func barFor(v entity.Viewer) *pb.BarNameRequest {
 	account, _ := user.Accounts.Get(v)
 	age, _ := user.Ages.Get(v)
-	switch until := max(user.FrozenUntil(v), user.AgeRefused(v, age.GetRefusedUntil())); {
+	switch until := user.AgeRefused(v, age.GetRefusedUntil()); {
 	case account.GetSuspendedFor() != "":
 		return &pb.BarNameRequest{}
 	case until != 0:

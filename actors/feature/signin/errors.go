@@ -4,8 +4,6 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
-	errCredentialLocked = entity.DefineError(entity.Conflict, "credential_locked",
-		"your oldest sign-in method was recently changed, so you cannot change this one until {time}; wait, or add the old one back")
 	errCodeResendTooSoon = entity.DefineError(entity.Exhausted, "code_resend_too_soon",
 		"a code was just sent; you can request another in {seconds} seconds")
 	errTooManySignInAttempts = entity.DefineError(entity.Exhausted, "too_many_sign_in_attempts",

@@ -54,7 +54,7 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 // claim assigns a login name. If two users claim it, the loser is told to remove the credential. An
 // existing account wins over a reservation.
 func claim(tx *entity.Tx, req *pb.ClaimLoginNameRequest) (*pb.ClaimLoginNameResponse, error) {
-	me, lost := tx.Caller(), &pb.LoginNameLostRequest{Name: req.Name}
+	me, lost := tx.Person(cmp.Or(req.UserId, tx.Caller().User)), &pb.LoginNameLostRequest{Name: req.Name}
 	switch old, held := holders.Get(tx); {
 	case !held, old.UserId == me.User && !req.Reserve:
 	case old.UserId != me.User && (old.UserId == req.Replaces || old.ReservedUntil != 0 && !req.Reserve):

@@ -49,7 +49,7 @@ func numberWaits(tx *entity.Tx, req *pb.StoreCredentialRequest) (bool, error) {
 	case !req.NumberLost:
 		return false, errOldNumberNotVerified
 	}
-	return true, requireNotNextAnchor(tx, user.Credential(tx, pb.Credential_PHONE))
+	return true, nil
 }
 
 // replacesOnlyMethod reports whether req replaces a lost phone number that is the user's only credential.

@@ -20,9 +20,7 @@ var reclaims = entity.OneRow[pb.Reclaim]()
 // already pending, the caller's device takes it over without extending the delay. If unlocks is set, the
 // recovery also removes the second password.
 func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
-	user.CancelDeletion(tx)
-	dropNewNumber(tx)
-	stopReset(tx)
+	cancelPendingChanges(tx)
 	device, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	old, begun := reclaims.Get(tx)
 	row := &pb.Reclaim{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
@@ -41,6 +39,13 @@ func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 		changed(tx, user.Credentials.Edit(tx), with.Method, pb.SecurityEntry_RECLAIM_STARTED)
 	}
 	return nil
+}
+
+// cancelPendingChanges cancels the delayed changes that an attacker may have started.
+func cancelPendingChanges(tx *entity.Tx) {
+	user.CancelDeletion(tx)
+	dropNewNumber(tx)
+	stopReset(tx)
 }
 
 // scheduleReclaim reports whether the recovery is due. If not, it stores the row and sets its timer.

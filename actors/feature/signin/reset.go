@@ -22,9 +22,6 @@ func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, err
 	case req.First.Credential.Method == pb.Credential_OTHER_DEVICE:
 		return nil, errResetRequiresSignedInDevice
 	}
-	if err := requireNotNextAnchor(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {
-		return nil, err
-	}
 	own := beginReset(tx, numberOnly(tx, req.First))
 	return &pb.AskResetResponse{ResetAt: own.ResetAt, NumberOnly: own.NumberOnly}, nil
 }

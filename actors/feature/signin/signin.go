@@ -8,7 +8,7 @@
 //   - trust.go restricts new devices; reminders.go and unrecognized_devices.go review them.
 //   - credentials.go and numbers.go change credentials and the phone number.
 //   - reset.go resets a lost second password.
-//   - anchor.go and reclaim.go let the owner recover a hijacked account.
+//   - anchor.go and reclaim.go let the owner recover a hijacked account, and restore.go lets staff do so.
 package signin
 
 import (
@@ -17,6 +17,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/trust"
 	"kith/actors/user"
 )
 
@@ -67,6 +68,11 @@ var Feature = entity.Feature{Name: "signin", Parts: []entity.Part{
 	entity.After(cancelNewNumberOnSignOut),
 	entity.Command(finishReclaim),
 	entity.Command(rejectReclaim),
+
+	trust.DefineOutcome(pb.CaseDecision_RESTORE_ACCESS, restoreAccessOutcome),
+	entity.Query(hasLoginName),
+	entity.Command(moveLoginName),
+	entity.Command(restoreAccess),
 
 	entity.Query(log),
 }}

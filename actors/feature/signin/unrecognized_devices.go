@@ -45,7 +45,7 @@ func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
 	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
-	case c.Method == pb.Credential_SECOND_PASSWORD, same(with, c), same(nextAnchor(tx), c):
+	case c.Method == pb.Credential_SECOND_PASSWORD, same(with, c):
 		return false
 	case name != nil && tooWeak(tx, &pb.VerifiedProof{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
 		return false // Removing c would make the new login name the recovery credential.

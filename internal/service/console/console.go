@@ -66,30 +66,27 @@ type none = struct{}
 // Handlers returns the console's endpoints, keyed by path under /admin/.
 func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 	return map[string]httpapi.ConsoleHandler{
-		"overview":             httpapi.JSONHandler(c.overview),
-		"users":                httpapi.JSONHandler(c.users),
-		"user":                 httpapi.JSONHandler(c.user),
-		"user/sign-out":        httpapi.JSONHandler(c.signOut),
-		"user/suspend":         httpapi.JSONHandler(c.suspend),
-		"user/reinstate":       httpapi.JSONHandler(c.reinstate),
-		"user/age":             httpapi.JSONHandler(c.correctAge),
-		"user/dismiss-reports": httpapi.JSONHandler(c.dismissReports),
-		"ages":                 httpapi.JSONHandler(c.reportedUsers),
-		"reports":              httpapi.JSONHandler(c.reports),
-		"reports/case":         httpapi.JSONHandler(c.report),
-		"reports/file":         httpapi.JSONHandler(c.reportedFile),
-		"reports/decide":       httpapi.JSONHandler(c.decide),
-		"conversations":        httpapi.JSONHandler(c.conversations),
-		"conversation":         httpapi.JSONHandler(c.conversation),
-		"live":                 httpapi.JSONHandler(c.live),
-		"webhooks":             httpapi.JSONHandler(c.webhooks),
-		"webhooks/again":       httpapi.JSONHandler(c.redeliver),
-		"storage/budgets":      httpapi.JSONHandler(c.budgets),
-		"storage":              httpapi.JSONHandler(c.storage),
-		"backups":              httpapi.JSONHandler(c.backups),
-		"log":                  listOf("lines", c.Log.Lines),
-		"configuration":        listOf("settings", c.Settings),
-		"mailbox":              listOf("codes", c.Mailbox.Codes),
+		"overview":        httpapi.JSONHandler(c.overview),
+		"users":           httpapi.JSONHandler(c.users),
+		"user":            httpapi.JSONHandler(c.user),
+		"user/sign-out":   httpapi.JSONHandler(c.signOut),
+		"user/suspend":    httpapi.JSONHandler(c.suspend),
+		"user/reinstate":  httpapi.JSONHandler(c.reinstate),
+		"reports":         httpapi.JSONHandler(c.reports),
+		"reports/case":    httpapi.JSONHandler(c.report),
+		"reports/file":    httpapi.JSONHandler(c.reportedFile),
+		"reports/decide":  httpapi.JSONHandler(c.decide),
+		"conversations":   httpapi.JSONHandler(c.conversations),
+		"conversation":    httpapi.JSONHandler(c.conversation),
+		"live":            httpapi.JSONHandler(c.live),
+		"webhooks":        httpapi.JSONHandler(c.webhooks),
+		"webhooks/again":  httpapi.JSONHandler(c.redeliver),
+		"storage/budgets": httpapi.JSONHandler(c.budgets),
+		"storage":         httpapi.JSONHandler(c.storage),
+		"backups":         httpapi.JSONHandler(c.backups),
+		"log":             listOf("lines", c.Log.Lines),
+		"configuration":   listOf("settings", c.Settings),
+		"mailbox":         listOf("codes", c.Mailbox.Codes),
 	}
 }
 
@@ -139,7 +136,7 @@ func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice
 			notices = append(notices, monitor.Notice{What: "The webhook for " + of.Name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: of.Name})
 		}
 		t := tenant{Console: c, name: of.Name, number: of.Number, policy: of.Policy}
-		notices = append(append(notices, t.reportNotices()...), t.ageNotices()...)
+		notices = append(notices, t.reportNotices()...)
 	}
 	return notices
 }

@@ -23,7 +23,6 @@ type person struct {
 	Used         time.Time `json:"used,omitzero"` // last use, accurate to the day
 	SuspendedFor string    `json:"suspended_for,omitempty"`
 	Devices      []device  `json:"devices,omitzero"` // omitted in lists
-	Age          *age      `json:"age,omitempty"`    // omitted in lists
 }
 
 type device struct {
@@ -73,9 +72,6 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 		req.User = found.(*pb.FindNameResponse).UserId
 	}
 	p, err := t.withDevices(req.User)
-	if err == nil {
-		p.Age, err = t.age(p.ID)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -63,8 +63,8 @@ type recoveryOption struct {
 }
 
 // lookUpWithRecovery is like lookUp, but for a verified credential. It also returns the accounts that the
-// credential can recover, in the order in which they added it. If one of those accounts is suspended,
-// frozen or underage, the credential is barred.
+// credential can recover, in the order in which they added it. If one of those accounts is suspended
+// or underage, the credential is barred.
 func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []recoveryOption, err error) {
 	if at, err = rq.lookUp(c); err != nil {
 		return at, nil, err

@@ -401,16 +401,6 @@ func TestTakeBack_PendingRestoresOnlyAnchor(t *testing.T) {
 	}
 }
 
-func TestAnchor_CodeCannotDisplaceSuccessor(t *testing.T) {
-	t.Parallel()
-	fx, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(newMail).adds(annNumber).advance(7*day - time.Hour)
-	phone.confirms(newMail).refused(&pb.AddCredentialRequest{Proof: phone.code(eveMail)}, entity.Conflict)
-	phone.refused(&pb.RemoveCredentialRequest{Id: 1}, entity.Conflict)
-	phone.locks().advance(6 * day)
-	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
-}
-
 func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
@@ -483,44 +473,6 @@ func TestTakeBack_ResetDoesNotRemoveNumber(t *testing.T) {
 	ann.signsInWith("PHONE +44…23")
 }
 
-func TestDisown_KeepsAnchorSuccessor(t *testing.T) {
-	t.Parallel()
-	fx, phone := settled(t, annMail)
-	laptop := fx.app().signIn(annMail).adds(newMail)
-	fx.advance(2 * day)
-	phone.confirms(newMail).adds(newNumber).disowns(laptop)
-	fx.advance(5 * day)
-	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
-}
-
-func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
-	t.Parallel()
-	fx := newFixture(t, "password_sign_up", true, "code_resend_delay", time.Duration(0))
-	ann := fx.app()
-	ann.finish(signUp(gardener))
-	ann.adds(annNumber).advance(8 * day)
-	ann.confirmsWithPassword().removes(pb.Credential_PHONE)
-	fx.advance(6 * day)
-	ann.confirmsWithPassword().adds(eveMail).advance(time.Hour)
-	ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(eveMail)}, entity.Denied)
-	ann.confirmsWithPassword().removes(pb.Credential_MAIL)
-	if ann.adds(annMail).advance(2 * day); ann.list().Anchor.GetMethod() != pb.Credential_PASSWORD {
-		t.Errorf("the anchor is %v", ann.list().Anchor)
-	}
-}
-
-func TestAnchor_SuccessorCannotBeReportedLost(t *testing.T) {
-	t.Parallel()
-	fx, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(annNumber).removes(pb.Credential_MAIL)
-	phone.locks().advance(time.Hour)
-	phone.confirmsWithPassword().refused(&pb.AddCredentialRequest{Proof: phone.code(newNumber), NumberLost: true}, entity.Conflict)
-	eve := fx.stranger(1)
-	if said := eve.refused(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket}, entity.Conflict); strings.Contains(said, "example") {
-		t.Errorf("a number alone learns the former address: %s", said)
-	}
-}
-
 func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_resend_delay", time.Duration(0))
@@ -568,13 +520,6 @@ func TestCodeReserve_LimitsFailures(t *testing.T) {
 	}
 }
 
-func TestAnchor_SuccessorGetsFullWeek(t *testing.T) {
-	t.Parallel()
-	fx, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(newMail).locks().advance(13 * day)
-	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
-}
-
 func TestDisown_RemovesPasskeyWhenPasswordIsAnchor(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t, "password_sign_up", true)
@@ -611,15 +556,4 @@ func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 			fx.stranger(1).takesBack(annNumber).inside(phone, true)
 		})
 	}
-}
-
-func TestDisown_DoesNotStrengthenCode(t *testing.T) {
-	t.Parallel()
-	fx, phone := settled(t, annNumber)
-	laptop := fx.app().signIn(annNumber)
-	_, passkey := laptop.makes(page)
-	laptop.do(passkey)
-	phone.confirms(annNumber).removes(pb.Credential_PHONE)
-	phone.adds(annMail).disowns(laptop)
-	phone.refused(&pb.ConfirmIdentityRequest{Proof: phone.code(annMail)}, entity.Denied)
 }

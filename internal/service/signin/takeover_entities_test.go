@@ -17,7 +17,7 @@ import (
 // entityTakeover is a takeover that calls the entities directly, which is fast enough to cover
 // every kind of owner and every method that changes access. The attacker has the owner's phone, its
 // codes for an hour, and none of the owner's passwords. The owner takes the account back within a
-// week.
+// week. Only an owner who has just given up their recovery credential may need staff for that.
 type entityTakeover struct {
 	*fixture
 	*rand.Rand
@@ -66,7 +66,11 @@ func (s *entityTakeover) play() {
 	}
 	s.advance(10 * time.Minute)
 	if !slices.ContainsFunc(s.owners, s.takesBack) {
-		s.t.Fatal("nothing of the owner's takes the account back")
+		if changed.IsZero() {
+			s.t.Fatal("nothing of the owner's takes the account back")
+		}
+		_, err := s.asks("staff", &pb.RestoreAccessRequest{Credential: s.credentials("restored owner", pb.Credential_MAIL)[0]})
+		must(s.t, err)
 	}
 	s.attackUntil(s.Now().Add(day))
 	s.attackUntil(s.Now().Add(8 * day))

@@ -372,29 +372,14 @@ func TestSuspension_BarsRemovedNumber(t *testing.T) {
 
 func TestSignUp_BarsUnderageNumber(t *testing.T) {
 	t.Parallel()
-	for name, leave := range map[string]func(kim *app){
-		"erased": func(kim *app) {
-			kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
-		},
-		"frozen": func(kim *app) {
-			mum := kim.app().signIn(annMail)
-			kim.do(&pb.SaveContactRequest{UserId: mum.tokens.UserId, FirstName: "Mum"})
-			mum.do(&pb.ReportAgeRequest{UserId: kim.tokens.UserId, Reason: "my child"})
-			kim.do(&pb.DeleteAccountRequest{UserId: kim.tokens.UserId})
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			fx := newFixture(t, "ask_age", true, "min_age", 13, "age_reports_to_freeze", 1)
-			kim, again := fx.app().signIn(annNumber), fx.app()
-			kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
-			leave(kim)
-			fx.advance(time.Hour)
-			again.refused(with(again.code(annNumber)), entity.Denied)
-			fx.advance(15 * day)
-			fx.app().signIn(annNumber).list()
-		})
-	}
+	fx := newFixture(t, "ask_age", true, "min_age", 13)
+	kim, again := fx.app().signIn(annNumber), fx.app()
+	kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
+	kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
+	fx.advance(time.Hour)
+	again.refused(with(again.code(annNumber)), entity.Denied)
+	fx.advance(15 * day)
+	fx.app().signIn(annNumber).list()
 }
 
 func TestPendingDevice_CannotExport(t *testing.T) {

@@ -6,7 +6,6 @@ import { useEffect } from 'preact/hooks';
 import '../ui/kith.css';
 import './console.css';
 import { Icon, Logo, type IconName } from '../ui/icons.tsx';
-import { Ages } from './ages.tsx';
 import { signIn, signOut, signInError, tenant, useQuery } from './api.ts';
 import { Cluster } from './cluster.tsx';
 import { Conversation, Conversations, Live } from './conversations.tsx';
@@ -33,7 +32,6 @@ const places: NavItem[] = [
   { path: '', name: 'Overview', icon: 'activity' },
   { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
   { path: 'reports', name: 'Reports', icon: 'shield', All: Reports, One: OneReport },
-  { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
   { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
   { path: 'live', name: 'Live events', icon: 'clock', All: Live },
   { path: 'deadletters', name: 'Dead letters', icon: 'letter', All: DeadLetters },
@@ -80,8 +78,7 @@ function Sidebar({ at, silent }: { at: NavItem; silent: boolean }) {
   useEffect(() => {
     document.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [at]);
-  const offered = (p: NavItem) =>
-    p.All === Mailbox ? server.mailbox : p.All !== Ages || p === at || notices.some((n) => n.page === p.path);
+  const offered = (p: NavItem) => p.All !== Mailbox || server.mailbox;
   const badges: Record<string, number> = { '': notices.length, deadletters: dead_letters };
   return (
     <nav class="side" aria-label="Console">

@@ -1,6 +1,5 @@
 // The user pages and the audit log.
 
-import { ageOf, AgeReports, type Age } from './ages.tsx';
 import { apiRequest, noPolling, tenant, useQuery } from './api.ts';
 import { formatDay, formatTimestamp, formatDateTime } from './metrics.ts';
 import {
@@ -35,7 +34,6 @@ interface Person {
   used?: string;
   suspended_for?: string;
   devices: Device[];
-  age?: Age;
 }
 
 export const AuditNotice = () => (
@@ -47,8 +45,6 @@ export const AuditNotice = () => (
 const State = ({ of: p }: { of: Person }) =>
   p.suspended_for ? (
     <span class="chip bad">Suspended</span>
-  ) : p.age?.frozen_until ? (
-    <span class="chip bad">Frozen</span>
   ) : p.online ? (
     <span class="chip good">Online</span>
   ) : (
@@ -162,10 +158,8 @@ export function User({ id }: { id: string }) {
                   <State of={p} /> {p.suspended_for}
                 </>
               ),
-              ...(p.age && { Age: ageOf(p.age) }),
             }}
           />
-          {p.age && <AgeReports id={id} age={p.age} does={does} />}
           <Card
             title="Devices"
             beside={

@@ -17,7 +17,7 @@ import { strings } from './strings.ts';
 type Step =
   | { is: 'BE_REINSTATED'; reason: string; runBy: string }
   | { is: 'DECLARE_AGE'; country: boolean }
-  | { is: 'BE_OLDER' | 'HAVE_AGE_CHECKED'; until: number; runBy: string }
+  | { is: 'BE_OLDER'; until: number; runBy: string }
   | { is: 'ACCEPT_TERMS'; terms: GetTermsResponse }
   | { is: 'HAVE_GUARDIAN'; code: string; until: number }
   | { is: 'KEEP_ACCOUNT'; until: number };
@@ -37,8 +37,6 @@ async function next(): Promise<Step | undefined> {
       return { is, until: account_ends_at };
     case 'DECLARE_AGE':
       return { is, country: Boolean((await httpCall('Ages.Get', {})).country_asked) };
-    case 'HAVE_AGE_CHECKED':
-      return { is, runBy, until: (await httpCall('Ages.Get', {})).frozen_until ?? 0 };
     case 'BE_OLDER':
       return { is, runBy, until: (await httpCall('Ages.Get', {})).refused_until ?? 0 };
     case 'ACCEPT_TERMS':
@@ -110,14 +108,6 @@ export function RequiredSteps() {
             go(httpCall('Ages.Declare', { request_id: `born ${birth_date} ${country}`, birth_date, country }))
           }
         />
-      )}
-      {step?.is === 'HAVE_AGE_CHECKED' && (
-        <>
-          <h1>{strings.frozen}</h1>
-          <p class="soft">{strings.frozenSays(formatDateTime(step.until))}</p>
-          {runBy}
-          {again}
-        </>
       )}
       {step?.is === 'BE_OLDER' && (
         <>

@@ -7,9 +7,6 @@ export const en = {
     'We ask everyone. We only store your age group and the month it changes, not your birthday or country.',
   whereYouLive: 'Country or region',
   runBy: 'If this is a mistake, contact the server admin:',
-  frozen: 'Your age is under review',
-  frozenSays: (when: string) =>
-    `People who know you reported that you’re underage. Your account is locked until the server admin reviews it, or until ${when} at the latest.`,
   lookAgain: 'Check again',
   birthDate: 'Date of birth',
   tooYoung: 'You’re too young to use this server',

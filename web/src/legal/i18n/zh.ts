@@ -8,9 +8,6 @@ export const zh: Strings = {
   onlyAgeGroupNoCountry: '所有用户均需填写。我们仅保存年龄段及其变更月份，不保存出生日期和国家或地区。',
   whereYouLive: '国家或地区',
   runBy: '如有错误，请联系此服务器的管理员：',
-  frozen: '正在核实你的年龄',
-  frozenSays: (when: string) =>
-    `有认识你的人举报你未达到年龄要求，管理员将进行核实。如逾期未处理，账号将于 ${when} 自动解冻。`,
   lookAgain: '刷新状态',
   birthDate: '出生日期',
   tooYoung: '你未达到最低年龄要求',
