@@ -1485,8 +1485,10 @@ const file_actors_trust_trust_proto_rawDesc = "" +
 	"\x05Level\x12\x15\n" +
 	"\x11LEVEL_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bDUE_SOON\x10\x01\x12\v\n" +
-	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\xd6\x03\xaa\xb6\x18\xc1\x03\n" +
-	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留Z\x0ekith/actors/pbb\x06proto3"
+	"\aOVERDUE\x10\x02:\r\x92\xb5\x18\t\b\x81\b\x10\x02\x18\x01 \x01B\x8e\x05\xaa\xb6\x18\xc1\x03\n" +
+	"ato handle reports, appeals and requests; a case under staff review outlives the accounts involved\x1a\xf6\x01чтобы рассматривать жалобы, апелляции и запросы; обращение, которое рассматривают сотрудники, сохраняется и после удаления аккаунтов\"c处理举报、申诉和请求；工作人员审核中的工单在相关账号注销后仍会保留\xaa\xb6\x18K\n" +
+	"\x0erestore access\x1a+восстановление доступа\"\f恢复访问\xaa\xb6\x18e\n" +
+	"\x0eerase underage\x1a<удаление аккаунта из-за возраста\"\x15因年龄不足注销Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_trust_trust_proto_rawDescOnce sync.Once
