@@ -38,9 +38,6 @@ const (
 	Requirement_KEEP_ACCOUNT Requirement = 5
 	// The user is suspended. Sanctions.List has the details, and Sanctions.Appeal contests it.
 	Requirement_BE_REINSTATED Requirement = 6
-	// The user was reported as underage, and the account is frozen pending review. Ages.Get returns when the
-	// freeze expires.
-	Requirement_HAVE_AGE_CHECKED Requirement = 7
 )
 
 // Enum value maps for Requirement.
@@ -53,7 +50,6 @@ var (
 		4: "HAVE_GUARDIAN",
 		5: "KEEP_ACCOUNT",
 		6: "BE_REINSTATED",
-		7: "HAVE_AGE_CHECKED",
 	}
 	Requirement_value = map[string]int32{
 		"REQUIREMENT_UNSPECIFIED": 0,
@@ -63,7 +59,6 @@ var (
 		"HAVE_GUARDIAN":           4,
 		"KEEP_ACCOUNT":            5,
 		"BE_REINSTATED":           6,
-		"HAVE_AGE_CHECKED":        7,
 	}
 )
 
@@ -1405,7 +1400,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\x0eothers_through\x18\x02 \x01(\x03R\rothersThrough\x1a?\n" +
 	"\x06Device\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough:?\x9a\xb5\x18;\b*\x1a(to deny access to devices you signed out*\adevices0\x01@\x01X\x01*\xa9\x01\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough:?\x9a\xb5\x18;\b*\x1a(to deny access to devices you signed out*\adevices0\x01@\x01X\x01*\x99\x01\n" +
 	"\vRequirement\x12\x1b\n" +
 	"\x17REQUIREMENT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vDECLARE_AGE\x10\x01\x12\f\n" +
@@ -1413,8 +1408,7 @@ const file_actors_feature_devices_devices_proto_rawDesc = "" +
 	"\fACCEPT_TERMS\x10\x03\x12\x11\n" +
 	"\rHAVE_GUARDIAN\x10\x04\x12\x10\n" +
 	"\fKEEP_ACCOUNT\x10\x05\x12\x11\n" +
-	"\rBE_REINSTATED\x10\x06\x12\x14\n" +
-	"\x10HAVE_AGE_CHECKED\x10\a2\xef\x02\n" +
+	"\rBE_REINSTATED\x10\x06\"\x04\b\a\x10\a2\xef\x02\n" +
 	"\aDevices\x12V\n" +
 	"\aConnect\x12\x1d.kith.v1.ConnectDeviceRequest\x1a\x1e.kith.v1.ConnectDeviceResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12T\n" +
 	"\x04List\x12\x1b.kith.v1.ListDevicesRequest\x1a\x1c.kith.v1.ListDevicesResponse\"\x11\x8a\xb5\x18\n" +

@@ -3325,9 +3325,6 @@ func (*ReviewJoinedResponse) Descriptor() ([]byte, []int) {
 type ReviewAddedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
-	Minor         bool                   `protobuf:"varint,2,opt,name=minor,proto3" json:"minor,omitempty"`
-	Cursor        string                 `protobuf:"bytes,3,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	Invited       bool                   `protobuf:"varint,4,opt,name=invited,proto3" json:"invited,omitempty"` // Scan invitations instead of members. This is the second phase.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3367,27 +3364,6 @@ func (x *ReviewAddedRequest) GetUserId() string {
 		return x.UserId
 	}
 	return ""
-}
-
-func (x *ReviewAddedRequest) GetMinor() bool {
-	if x != nil {
-		return x.Minor
-	}
-	return false
-}
-
-func (x *ReviewAddedRequest) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-func (x *ReviewAddedRequest) GetInvited() bool {
-	if x != nil {
-		return x.Invited
-	}
-	return false
 }
 
 type ReviewAddedResponse struct {
@@ -4958,12 +4934,9 @@ const file_actors_feature_groups_groups_proto_rawDesc = "" +
 	"acquainted\"-\n" +
 	"\x13ReviewJoinedRequest\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x16\n" +
-	"\x14ReviewJoinedResponse\"u\n" +
+	"\x14ReviewJoinedResponse\"-\n" +
 	"\x12ReviewAddedRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +
-	"\x05minor\x18\x02 \x01(\bR\x05minor\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\tR\x06cursor\x12\x18\n" +
-	"\ainvited\x18\x04 \x01(\bR\ainvited\"\x15\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x15\n" +
 	"\x13ReviewAddedResponse\"B\n" +
 	"\x11UndoAddingRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x14\n" +

@@ -1575,86 +1575,6 @@ func (*ReviewFollowersResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{31}
 }
 
-type ReviewFollowedRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cursor        string                 `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReviewFollowedRequest) Reset() {
-	*x = ReviewFollowedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReviewFollowedRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReviewFollowedRequest) ProtoMessage() {}
-
-func (x *ReviewFollowedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReviewFollowedRequest.ProtoReflect.Descriptor instead.
-func (*ReviewFollowedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *ReviewFollowedRequest) GetCursor() string {
-	if x != nil {
-		return x.Cursor
-	}
-	return ""
-}
-
-type ReviewFollowedResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReviewFollowedResponse) Reset() {
-	*x = ReviewFollowedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReviewFollowedResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReviewFollowedResponse) ProtoMessage() {}
-
-func (x *ReviewFollowedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReviewFollowedResponse.ProtoReflect.Descriptor instead.
-func (*ReviewFollowedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
-}
-
 type CountFollowersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1663,7 +1583,7 @@ type CountFollowersRequest struct {
 
 func (x *CountFollowersRequest) Reset() {
 	*x = CountFollowersRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1595,7 @@ func (x *CountFollowersRequest) String() string {
 func (*CountFollowersRequest) ProtoMessage() {}
 
 func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1608,7 @@ func (x *CountFollowersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersRequest.ProtoReflect.Descriptor instead.
 func (*CountFollowersRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{32}
 }
 
 type CountFollowersResponse struct {
@@ -1699,7 +1619,7 @@ type CountFollowersResponse struct {
 
 func (x *CountFollowersResponse) Reset() {
 	*x = CountFollowersResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1631,7 @@ func (x *CountFollowersResponse) String() string {
 func (*CountFollowersResponse) ProtoMessage() {}
 
 func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1644,7 @@ func (x *CountFollowersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountFollowersResponse.ProtoReflect.Descriptor instead.
 func (*CountFollowersResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{33}
 }
 
 type FollowersCountedRequest struct {
@@ -1737,7 +1657,7 @@ type FollowersCountedRequest struct {
 
 func (x *FollowersCountedRequest) Reset() {
 	*x = FollowersCountedRequest{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1669,7 @@ func (x *FollowersCountedRequest) String() string {
 func (*FollowersCountedRequest) ProtoMessage() {}
 
 func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1682,7 @@ func (x *FollowersCountedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedRequest.ProtoReflect.Descriptor instead.
 func (*FollowersCountedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FollowersCountedRequest) GetFollowers() uint32 {
@@ -1787,7 +1707,7 @@ type FollowersCountedResponse struct {
 
 func (x *FollowersCountedResponse) Reset() {
 	*x = FollowersCountedResponse{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1719,7 @@ func (x *FollowersCountedResponse) String() string {
 func (*FollowersCountedResponse) ProtoMessage() {}
 
 func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1732,7 @@ func (x *FollowersCountedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersCountedResponse.ProtoReflect.Descriptor instead.
 func (*FollowersCountedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{35}
 }
 
 // PageOpened is the first event of a page.
@@ -1825,7 +1745,7 @@ type PageOpened struct {
 
 func (x *PageOpened) Reset() {
 	*x = PageOpened{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1757,7 @@ func (x *PageOpened) String() string {
 func (*PageOpened) ProtoMessage() {}
 
 func (x *PageOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1770,7 @@ func (x *PageOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageOpened.ProtoReflect.Descriptor instead.
 func (*PageOpened) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PageOpened) GetUserId() string {
@@ -1872,7 +1792,7 @@ type FollowersChanged struct {
 
 func (x *FollowersChanged) Reset() {
 	*x = FollowersChanged{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1884,7 +1804,7 @@ func (x *FollowersChanged) String() string {
 func (*FollowersChanged) ProtoMessage() {}
 
 func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1897,7 +1817,7 @@ func (x *FollowersChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowersChanged.ProtoReflect.Descriptor instead.
 func (*FollowersChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FollowersChanged) GetFollowers() uint32 {
@@ -1926,7 +1846,7 @@ type PendingFollower struct {
 
 func (x *PendingFollower) Reset() {
 	*x = PendingFollower{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +1858,7 @@ func (x *PendingFollower) String() string {
 func (*PendingFollower) ProtoMessage() {}
 
 func (x *PendingFollower) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +1871,7 @@ func (x *PendingFollower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingFollower.ProtoReflect.Descriptor instead.
 func (*PendingFollower) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PendingFollower) GetUserId() string {
@@ -1980,7 +1900,7 @@ type PageAccess struct {
 
 func (x *PageAccess) Reset() {
 	*x = PageAccess{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1992,7 +1912,7 @@ func (x *PageAccess) String() string {
 func (*PageAccess) ProtoMessage() {}
 
 func (x *PageAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2005,7 +1925,7 @@ func (x *PageAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageAccess.ProtoReflect.Descriptor instead.
 func (*PageAccess) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PageAccess) GetAsked() bool {
@@ -2039,7 +1959,7 @@ type PageBlockCount struct {
 
 func (x *PageBlockCount) Reset() {
 	*x = PageBlockCount{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +1971,7 @@ func (x *PageBlockCount) String() string {
 func (*PageBlockCount) ProtoMessage() {}
 
 func (x *PageBlockCount) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +1984,7 @@ func (x *PageBlockCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageBlockCount.ProtoReflect.Descriptor instead.
 func (*PageBlockCount) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PageBlockCount) GetCount() uint32 {
@@ -2084,7 +2004,7 @@ type FollowedPerson struct {
 
 func (x *FollowedPerson) Reset() {
 	*x = FollowedPerson{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2016,7 @@ func (x *FollowedPerson) String() string {
 func (*FollowedPerson) ProtoMessage() {}
 
 func (x *FollowedPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[43]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2029,7 @@ func (x *FollowedPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedPerson.ProtoReflect.Descriptor instead.
 func (*FollowedPerson) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FollowedPerson) GetUserId() string {
@@ -2131,7 +2051,7 @@ type FollowCounts struct {
 
 func (x *FollowCounts) Reset() {
 	*x = FollowCounts{}
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2063,7 @@ func (x *FollowCounts) String() string {
 func (*FollowCounts) ProtoMessage() {}
 
 func (x *FollowCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_pages_pages_proto_msgTypes[44]
+	mi := &file_actors_feature_pages_pages_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2076,7 @@ func (x *FollowCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowCounts.ProtoReflect.Descriptor instead.
 func (*FollowCounts) Descriptor() ([]byte, []int) {
-	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_pages_pages_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FollowCounts) GetFollowers() uint32 {
@@ -2274,10 +2194,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\x16ReviewFollowersRequest\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\bR\tfollowers\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x19\n" +
-	"\x17ReviewFollowersResponse\"/\n" +
-	"\x15ReviewFollowedRequest\x12\x16\n" +
-	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\x18\n" +
-	"\x16ReviewFollowedResponse\"\x17\n" +
+	"\x17ReviewFollowersResponse\"\x17\n" +
 	"\x15CountFollowersRequest\"\x18\n" +
 	"\x16CountFollowersResponse\"S\n" +
 	"\x17FollowersCountedRequest\x12\x1c\n" +
@@ -2305,7 +2222,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\fFollowCounts\x12\x1c\n" +
 	"\tfollowers\x18\x01 \x01(\rR\tfollowers\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\rR\brequests\x12\x1a\n" +
-	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xc8\r\n" +
+	"\bfollowed\x18\x03 \x01(\rR\bfollowed:I\x9a\xb5\x18E\b\xf3\x01\x1a*to show your follower and following counts*\x0epeople/follows0\x01@\x01X\x012\xe9\f\n" +
 	"\x05Pages\x12G\n" +
 	"\x04Open\x12\x18.kith.v1.OpenPageRequest\x1a\x19.kith.v1.OpenPageResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02@\x01X\x01\x12P\n" +
@@ -2328,9 +2245,7 @@ const file_actors_feature_pages_pages_proto_rawDesc = "" +
 	"\n" +
 	"ApplyBlock\x12\x1e.kith.v1.ApplyPageBlockRequest\x1a\x1f.kith.v1.ApplyPageBlockResponse\"\x13\x8a\xb5\x18\x0f\b\x02\x12\x05owner(\x01@\x01X\x01\x12`\n" +
 	"\x0fReviewFollowers\x12\x1f.kith.v1.ReviewFollowersRequest\x1a .kith.v1.ReviewFollowersResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12]\n" +
-	"\x0eReviewFollowed\x12\x1e.kith.v1.ReviewFollowedRequest\x1a\x1f.kith.v1.ReviewFollowedResponse\"\n" +
-	"\x8a\xb5\x18\x06\b\x01(\x01@\x01\x12T\n" +
+	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12T\n" +
 	"\x05Count\x12\x1e.kith.v1.CountFollowersRequest\x1a\x1f.kith.v1.CountFollowersResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x02(\x01@\x01\x12Z\n" +
 	"\aCounted\x12 .kith.v1.FollowersCountedRequest\x1a!.kith.v1.FollowersCountedResponse\"\n" +
@@ -2348,7 +2263,7 @@ func file_actors_feature_pages_pages_proto_rawDescGZIP() []byte {
 	return file_actors_feature_pages_pages_proto_rawDescData
 }
 
-var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_actors_feature_pages_pages_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*OpenPageRequest)(nil),            // 0: kith.v1.OpenPageRequest
 	(*OpenPageResponse)(nil),           // 1: kith.v1.OpenPageResponse
@@ -2382,22 +2297,20 @@ var file_actors_feature_pages_pages_proto_goTypes = []any{
 	(*ApplyPageBlockResponse)(nil),     // 29: kith.v1.ApplyPageBlockResponse
 	(*ReviewFollowersRequest)(nil),     // 30: kith.v1.ReviewFollowersRequest
 	(*ReviewFollowersResponse)(nil),    // 31: kith.v1.ReviewFollowersResponse
-	(*ReviewFollowedRequest)(nil),      // 32: kith.v1.ReviewFollowedRequest
-	(*ReviewFollowedResponse)(nil),     // 33: kith.v1.ReviewFollowedResponse
-	(*CountFollowersRequest)(nil),      // 34: kith.v1.CountFollowersRequest
-	(*CountFollowersResponse)(nil),     // 35: kith.v1.CountFollowersResponse
-	(*FollowersCountedRequest)(nil),    // 36: kith.v1.FollowersCountedRequest
-	(*FollowersCountedResponse)(nil),   // 37: kith.v1.FollowersCountedResponse
-	(*PageOpened)(nil),                 // 38: kith.v1.PageOpened
-	(*FollowersChanged)(nil),           // 39: kith.v1.FollowersChanged
-	(*PendingFollower)(nil),            // 40: kith.v1.PendingFollower
-	(*PageAccess)(nil),                 // 41: kith.v1.PageAccess
-	(*PageBlockCount)(nil),             // 42: kith.v1.PageBlockCount
-	(*FollowedPerson)(nil),             // 43: kith.v1.FollowedPerson
-	(*FollowCounts)(nil),               // 44: kith.v1.FollowCounts
+	(*CountFollowersRequest)(nil),      // 32: kith.v1.CountFollowersRequest
+	(*CountFollowersResponse)(nil),     // 33: kith.v1.CountFollowersResponse
+	(*FollowersCountedRequest)(nil),    // 34: kith.v1.FollowersCountedRequest
+	(*FollowersCountedResponse)(nil),   // 35: kith.v1.FollowersCountedResponse
+	(*PageOpened)(nil),                 // 36: kith.v1.PageOpened
+	(*FollowersChanged)(nil),           // 37: kith.v1.FollowersChanged
+	(*PendingFollower)(nil),            // 38: kith.v1.PendingFollower
+	(*PageAccess)(nil),                 // 39: kith.v1.PageAccess
+	(*PageBlockCount)(nil),             // 40: kith.v1.PageBlockCount
+	(*FollowedPerson)(nil),             // 41: kith.v1.FollowedPerson
+	(*FollowCounts)(nil),               // 42: kith.v1.FollowCounts
 }
 var file_actors_feature_pages_pages_proto_depIdxs = []int32{
-	40, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.PendingFollower
+	38, // 0: kith.v1.ListFollowRequestsResponse.people:type_name -> kith.v1.PendingFollower
 	0,  // 1: kith.v1.Pages.Open:input_type -> kith.v1.OpenPageRequest
 	2,  // 2: kith.v1.Pages.Get:input_type -> kith.v1.GetPageRequest
 	4,  // 3: kith.v1.Pages.Follow:input_type -> kith.v1.FollowRequest
@@ -2414,30 +2327,28 @@ var file_actors_feature_pages_pages_proto_depIdxs = []int32{
 	26, // 14: kith.v1.Pages.Link:input_type -> kith.v1.LinkPageRequest
 	28, // 15: kith.v1.Pages.ApplyBlock:input_type -> kith.v1.ApplyPageBlockRequest
 	30, // 16: kith.v1.Pages.ReviewFollowers:input_type -> kith.v1.ReviewFollowersRequest
-	32, // 17: kith.v1.Pages.ReviewFollowed:input_type -> kith.v1.ReviewFollowedRequest
-	34, // 18: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
-	36, // 19: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
-	1,  // 20: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
-	3,  // 21: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
-	5,  // 22: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
-	7,  // 23: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
-	9,  // 24: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
-	11, // 25: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
-	13, // 26: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
-	15, // 27: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
-	17, // 28: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
-	19, // 29: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
-	21, // 30: kith.v1.Pages.CheckAccess:output_type -> kith.v1.CheckPageAccessResponse
-	25, // 31: kith.v1.Pages.HasBlocked:output_type -> kith.v1.HasBlockedResponse
-	23, // 32: kith.v1.Pages.MaySeeFollows:output_type -> kith.v1.MaySeeFollowsResponse
-	27, // 33: kith.v1.Pages.Link:output_type -> kith.v1.LinkPageResponse
-	29, // 34: kith.v1.Pages.ApplyBlock:output_type -> kith.v1.ApplyPageBlockResponse
-	31, // 35: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
-	33, // 36: kith.v1.Pages.ReviewFollowed:output_type -> kith.v1.ReviewFollowedResponse
-	35, // 37: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
-	37, // 38: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
-	20, // [20:39] is the sub-list for method output_type
-	1,  // [1:20] is the sub-list for method input_type
+	32, // 17: kith.v1.Pages.Count:input_type -> kith.v1.CountFollowersRequest
+	34, // 18: kith.v1.Pages.Counted:input_type -> kith.v1.FollowersCountedRequest
+	1,  // 19: kith.v1.Pages.Open:output_type -> kith.v1.OpenPageResponse
+	3,  // 20: kith.v1.Pages.Get:output_type -> kith.v1.GetPageResponse
+	5,  // 21: kith.v1.Pages.Follow:output_type -> kith.v1.FollowResponse
+	7,  // 22: kith.v1.Pages.Unfollow:output_type -> kith.v1.UnfollowResponse
+	9,  // 23: kith.v1.Pages.Requests:output_type -> kith.v1.ListFollowRequestsResponse
+	11, // 24: kith.v1.Pages.Accept:output_type -> kith.v1.AcceptFollowerResponse
+	13, // 25: kith.v1.Pages.Decline:output_type -> kith.v1.DeclineFollowerResponse
+	15, // 26: kith.v1.Pages.Remove:output_type -> kith.v1.RemoveFollowerResponse
+	17, // 27: kith.v1.Pages.Followers:output_type -> kith.v1.ListFollowersResponse
+	19, // 28: kith.v1.Pages.Followed:output_type -> kith.v1.ListFollowedResponse
+	21, // 29: kith.v1.Pages.CheckAccess:output_type -> kith.v1.CheckPageAccessResponse
+	25, // 30: kith.v1.Pages.HasBlocked:output_type -> kith.v1.HasBlockedResponse
+	23, // 31: kith.v1.Pages.MaySeeFollows:output_type -> kith.v1.MaySeeFollowsResponse
+	27, // 32: kith.v1.Pages.Link:output_type -> kith.v1.LinkPageResponse
+	29, // 33: kith.v1.Pages.ApplyBlock:output_type -> kith.v1.ApplyPageBlockResponse
+	31, // 34: kith.v1.Pages.ReviewFollowers:output_type -> kith.v1.ReviewFollowersResponse
+	33, // 35: kith.v1.Pages.Count:output_type -> kith.v1.CountFollowersResponse
+	35, // 36: kith.v1.Pages.Counted:output_type -> kith.v1.FollowersCountedResponse
+	19, // [19:37] is the sub-list for method output_type
+	1,  // [1:19] is the sub-list for method input_type
 	1,  // [1:1] is the sub-list for extension type_name
 	1,  // [1:1] is the sub-list for extension extendee
 	0,  // [0:1] is the sub-list for field type_name
@@ -2455,7 +2366,7 @@ func file_actors_feature_pages_pages_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_pages_pages_proto_rawDesc), len(file_actors_feature_pages_pages_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -868,7 +868,7 @@ func (x *PersonStatusRequest) GetTowards() string {
 type PersonStatusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Blocks        bool                   `protobuf:"varint,1,opt,name=blocks,proto3" json:"blocks,omitempty"`       // True if the user has blocked the caller.
-	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // True if the account is suspended or frozen.
+	Suspended     bool                   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"` // True if the account is suspended.
 	Minor         bool                   `protobuf:"varint,3,opt,name=minor,proto3" json:"minor,omitempty"`
 	Knows         bool                   `protobuf:"varint,4,opt,name=knows,proto3" json:"knows,omitempty"`                                // True if the user is a minor whom the caller may message.
 	ReclaimedAt   int64                  `protobuf:"varint,5,opt,name=reclaimed_at,json=reclaimedAt,proto3" json:"reclaimed_at,omitempty"` // When the user last recovered their account, in Unix milliseconds.
