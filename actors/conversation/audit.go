@@ -45,6 +45,11 @@ var (
 // erasure finds the entry.
 func Audit(tx *entity.Tx, act *pb.AdminLogEntry) { audit(tx, &pb.AdminLogRow{Act: act}) }
 
+// AuditAsCaller is like Audit, but records the caller even in a tell, which otherwise counts as the server's act.
+func AuditAsCaller(tx *entity.Tx, act *pb.AdminLogEntry) {
+	audit(tx, &pb.AdminLogRow{Act: act, By: lookupMember(tx, tx.Caller()).GetNumber()})
+}
+
 // AuditFromChild is like Audit, but for a tell from a conversation nested in this tribe. It attributes the
 // entry to the tell's caller.
 func AuditFromChild(tx *entity.Tx, act *pb.AdminLogEntry) {

@@ -1,6 +1,7 @@
 package conversation
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 
 	"kith/actors/entity"
@@ -53,4 +54,11 @@ func changeRoster(info *pb.Conversation) {
 	if info.Encrypted && info.Type == pb.Conversation_GROUP {
 		info.Roster++
 	}
+}
+
+// MatchesCommitment reports whether c is encrypted content whose author committed to payload under key.
+func MatchesCommitment(c *pb.Content, key []byte, payload string) bool {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(payload))
+	return len(key) == sha256.Size && hmac.Equal(mac.Sum(nil), c.GetEncrypted().GetCommitment())
 }

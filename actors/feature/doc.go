@@ -352,7 +352,7 @@
 //	actors/sim                          the oracle's independent model of those rules
 //	actors/mutant                       a deliberate bug that the simulation must find
 //	actors/feature/notices, push        notification reasons and texts
-//	actors/feature/files, tribes        access to files outside messages; abuse reports
+//	actors/feature/files, reports       access to files outside messages; abuse reports
 //	actors/feature/search, discovery    content that must be searchable
 //	internal/service                    any I/O, such as requests to other servers
 //	internal/server, internal/config    starting, reloading, stopping and configuring that service

@@ -49,6 +49,7 @@ import (
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
+	"kith/actors/feature/reports"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -85,6 +86,7 @@ var All = []entity.Feature{
 	channels.Feature,
 	pages.Feature,
 	tribes.Feature,
+	reports.Feature,
 	messages.Feature,
 	keys.Feature,
 	encryption.Feature,

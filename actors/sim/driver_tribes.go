@@ -112,8 +112,8 @@ func (d *driver) planComments() {
 		&pb.EditRequest{ConversationId: thread, Seq: firstComment, Content: d.content()},
 		&pb.RevokeRequest{ConversationId: thread, Seq: firstComment})
 	d.planOneOf(all[1],
-		&pb.SendReportRequest{ConversationId: id, Seq: post, Reason: pb.CaseReport_SPAM},
-		&pb.SendReportRequest{ConversationId: id, PlaceId: thread, Seq: firstComment, Reason: pb.CaseReport_HATE})
+		&pb.SendReportRequest{ConversationId: id, Seq: post, Reason: pb.Case_SPAM},
+		&pb.SendReportRequest{ConversationId: thread, IncludeEarlier: true, Seq: firstComment, Reason: pb.Case_HATE})
 	switch owner := t.owner(); d.w.rng.IntN(4) {
 	case 0:
 		d.plan(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: all[0]})
@@ -134,11 +134,16 @@ func (d *driver) planComments() {
 
 // planCaseDecisions plans the owner's decisions on a tribe's open cases.
 func (d *driver) planCaseDecisions() {
-	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.cases) == 0 })) {
+	if !d.choose(slices.DeleteFunc(d.targetsFor("Tribes."), func(t *conversationModel) bool { return len(t.posts.cases) == 0 || t.owner() == "" })) {
 		return
 	}
 	for _, open := range d.conv.posts.cases {
-		d.plan(d.conv.owner(), "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.conv.ref.ID, CaseId: open, Remove: !d.oneIn(4), Reason: "Be kind"})
+		owner, decision := d.conv.callerFor(d.conv.owner()), &pb.CaseDecision{Outcome: pb.CaseDecision_REMOVE, Statement: "Be kind"}
+		if d.oneIn(4) {
+			decision.Outcome = pb.CaseDecision_DISMISS
+		}
+		d.planOwn(d.conv.callerFor(d.pick(userIDs...)), &pb.GetCaseRequest{CaseId: open, Review: true})
+		d.planOwn(owner, &pb.DecideCaseRequest{CaseId: open, Decision: decision})
 	}
 }
 
@@ -300,9 +305,9 @@ func (d *driver) writeCanaryReports(who entity.Caller, messages bool) {
 			continue
 		}
 		for _, other := range userIDs {
-			d.submit(who, "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, UserId: other, Reason: pb.CaseReport_OTHER, Text: canary})
+			d.submit(who, "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, UserId: other, Reason: pb.Case_OTHER, Text: canary})
 			if messages {
-				d.submit(t.callerFor(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.CaseReport_OTHER})
+				d.submit(t.callerFor(other), "Reports.Send", &pb.SendReportRequest{ConversationId: t.ref.ID, Seq: d.w.check.oracle.logs[t.ref], Reason: pb.Case_OTHER})
 			}
 		}
 	}

@@ -414,7 +414,7 @@ func (o *oracle) checkQueryReply(c *entity.Call, res entity.Result) {
 	}
 	problem := o.checkPosts(c, res)
 	switch reply := res.Reply.(type) {
-	case *pb.ListReportsResponse: // A case retains reported content even after deletion.
+	case *pb.GetCaseResponse: // A case retains reported content even after deletion.
 		if problem == "" {
 			return
 		}

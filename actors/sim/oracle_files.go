@@ -30,11 +30,12 @@ type upload struct {
 
 // A fileModel tracks the durable files, albums and stored objects.
 type fileModel struct {
-	uploads  []*upload
-	unopened []*entity.Event // new view-once images
-	albums   []album
-	packs    []stickerPack
-	objects  map[string]bool // false once discarded
+	uploads    []*upload
+	unopened   []*entity.Event // new view-once images
+	unreported []*entity.Event // new images
+	albums     []album
+	packs      []stickerPack
+	objects    map[string]bool // false once discarded
 	// overtaken holds the users whose file expired before the tell that references it arrived. This is
 	// tolerated because the simulation can delay a tell by hours, far longer than a real server would.
 	overtaken map[entity.Ref]bool
@@ -67,6 +68,9 @@ func (p *fileModel) observeStep(rows *Model, ref entity.Ref, j *host.Job, out *e
 		for _, e := range events {
 			if gone, ok := e.Body.(*pb.ObjectDiscarded); ok {
 				p.objects[gone.Object] = false
+			}
+			if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Content.GetImage() != nil {
+				p.unreported = append(p.unreported, e)
 			}
 			if sent, ok := e.Body.(*pb.MessageSent); ok && sent.Content.GetImage().GetOnce() {
 				p.unopened = append(p.unopened, e)
@@ -141,7 +145,12 @@ func (d *driver) planUploadSteps() {
 			d.planOpenViewOnce(e.Seq)
 		}
 	}
-	p.unopened = nil
+	for _, e := range p.unreported {
+		if d.conv = d.w.check.oracle.conversations[e.Ref]; d.conv != nil && d.oneIn(2) {
+			d.planOwn(d.caller(false), &pb.SendReportRequest{ConversationId: e.Ref.ID, Seq: e.Seq, Reason: pb.Case_SEXUAL})
+		}
+	}
+	p.unopened, p.unreported = nil, nil
 	d.planAlbumActions()
 	d.planStickerActions()
 	for _, u := range p.uploads {
@@ -237,7 +246,7 @@ func (d *driver) compareFiles() {
 		w.sweep()
 		w.settle()
 	}
-	needed := map[string]bool{}
+	needed := d.evidenceObjects()
 	for _, u := range p.uploads {
 		query := func(req proto.Message) entity.Outcome {
 			c := d.ownCall(u.by, req)
@@ -262,7 +271,26 @@ func (d *driver) compareFiles() {
 	}
 }
 
-// isReferenced reports whether any message, scheduled message, profile, group photo, tribe cover, report,
+// evidenceObjects returns the objects that cases refer to, and checks that they still exist.
+func (d *driver) evidenceObjects() map[string]bool {
+	w, objects := d.w, map[string]bool{}
+	for _, key := range w.check.durable.keys {
+		file := &pb.EvidenceFile{}
+		if table, _ := w.reg.TableOf([]byte(key)); table != "EvidenceFile" || file.UnmarshalVT(w.check.durable.rows[key]) != nil || file.Content == "" {
+			continue
+		}
+		holder := entity.RefOfKey([]byte(key))
+		c := d.ownCall(entity.Caller{Tenant: holder.Tenant}, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(file.Content), Content: file.Content})
+		blob, _ := w.reg.Query(w.check.durable, c, w.check.queryEnv(c.To)).Reply.(*pb.GetBlobResponse)
+		if !w.check.files.objects[blob.GetObject()] {
+			w.fail("the object of a file in case %d was discarded", holder.ID)
+		}
+		objects[blob.GetObject()] = true
+	}
+	return objects
+}
+
+// isReferenced reports whether any message, scheduled message, profile, group photo, tribe cover,
 // album or vault item contains ref.
 func (d *driver) isReferenced(ref string) bool {
 	rows := d.w.check.durable
@@ -271,7 +299,7 @@ func (d *driver) isReferenced(ref string) bool {
 			return false
 		}
 		table, _ := d.w.reg.TableOf([]byte(key))
-		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "ReportCase" || table == "AlbumEntry" || table == "VaultItem" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
+		return table == "ScheduledMessage" || table == "Profile" || table == "OwnStickerPack" || table == "Conversation" || table == "Tribe" || table == "AlbumEntry" || table == "VaultItem" || table == "Log" && entity.RefOfKey([]byte(key)).Kind == pb.Kind_CONVERSATION
 	})
 }
 

@@ -83,7 +83,10 @@ func (o *oracle) recordPostRow(ref entity.Ref, w entity.Write) {
 		row := &pb.Comment{}
 		_ = row.UnmarshalVT(w.Val) // Another check reports invalid rows.
 		o.conversation(ref).posts.widened[last] = row.Widened
-	case "CaseCopy":
+	case "QueuedCase":
+		if ref.Kind != pb.Kind_CONVERSATION {
+			return
+		}
 		f := &o.conversation(ref).posts
 		if f.cases = slices.DeleteFunc(f.cases, func(id uint64) bool { return id == last }); w.Val != nil {
 			f.cases = append(f.cases, last)
@@ -272,6 +275,11 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 	if req, ok := c.Req.(*pb.ListCommentsRequest); ok {
 		return checkComments(o.conversations[entity.Conversation(c.To.Tenant, req.ConversationId)], user, req, res)
 	}
+	if reply, ok := res.Reply.(*pb.GetCaseResponse); ok && reply.Case.TribeId != 0 && reply.Case.Queue == 0 && user != "" {
+		if !o.conversation(entity.Conversation(c.To.Tenant, reply.Case.TribeId)).moderates(user) || reply.Case.About == user {
+			return "the caller is not a moderator, or is the subject of the case"
+		}
+	}
 	if t == nil || !t.hasPosts() && t.posts.post == 0 {
 		return ""
 	}
@@ -292,11 +300,6 @@ func (o *oracle) checkPosts(c *entity.Call, res entity.Result) string {
 			if req.Where == nil && !reply.GetMoreBefore() && t.mayRead(user, seq) && !slices.ContainsFunc(reply.GetEvents(), func(e *pb.Event) bool { return e.Seq == seq }) {
 				return fmt.Sprintf("it lacks message %d, which they may read", seq)
 			}
-		}
-	case *pb.ListReportsRequest:
-		reply, _ := res.Reply.(*pb.ListReportsResponse)
-		if reply != nil && !t.moderates(user) || slices.ContainsFunc(reply.GetCases(), func(c *pb.ReportCaseItem) bool { return c.About.Accused == user }) {
-			return "the caller is not a moderator, or is the subject of a listed case"
 		}
 	}
 	return ""

@@ -527,7 +527,7 @@ func (d *driver) findDeletedText(now time.Time) {
 	durable := d.w.check.durable
 	for _, key := range durable.keys {
 		table, _ := d.w.reg.TableOf([]byte(key))
-		if table == "CaseCopy" { // A case retains reported content even after deletion.
+		if table == "CaseEntry" { // A case retains reported content even after deletion.
 			continue
 		}
 		if table == "AdminLogRow" {

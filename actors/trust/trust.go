@@ -79,16 +79,19 @@ func Save(tx *entity.Tx, c *pb.Case) {
 	}
 }
 
-// AddEntry appends a copy of entry to the case, with the next seq and the current time.
+// AddEntry appends a copy of entry to the case, with the next seq and the current time. The case retains
+// the files in its evidence.
 func AddEntry(tx *entity.Tx, c *pb.Case, entry *pb.CaseEntry) {
 	c.LastSeq++
 	entry = entry.CloneVT()
 	entry.Seq, entry.At = c.LastSeq, tx.Now().UnixMilli()
 	Entries.Put(tx, pb.CaseEntryKey{Seq: entry.Seq}, entry)
 	AddUser(tx, entry.Author)
+	retainFiles(tx, c, entry)
 }
 
-// DeleteEntry deletes an entry.
+// DeleteEntry deletes an entry, and releases the files in its evidence.
 func DeleteEntry(tx *entity.Tx, entry *pb.CaseEntry) {
 	Entries.Delete(tx, pb.CaseEntryKey{Seq: entry.Seq})
+	releaseFiles(tx, entry)
 }

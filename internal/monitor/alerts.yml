@@ -104,17 +104,6 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A budget for {{ $labels.channel }} codes in {{ $labels.tenant }} is exhausted, so sign-ups fail. See SMS pumping in the accounts guide."}
 
-      - alert: KithGraveReportWaits
-        expr: kith_reports_waiting{severe="true"} > 0
-        labels: {severity: warning}
-        annotations: {summary: "A child safety or illegal content report in {{ $labels.tenant }} needs review. Open the console."}
-
-      - alert: KithReportsWait
-        expr: kith_reports_waiting{severe="false"} > 0
-        for: 1d
-        labels: {severity: warning}
-        annotations: {summary: "Reports in {{ $labels.tenant }} have been awaiting review for a day. Open the console."}
-
       - alert: KithFileStoreDown
         expr: increase(kith_files_problems_total{problem="store_down"}[5m]) > 0
         for: 6m

@@ -27,7 +27,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		Server: console.Server{
 			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Profiles: policy.ProfileNames(), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
-		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Files: n.Files, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
+		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Backups: n.backupStatus, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
 	}
 	handlers := n.Console.Handlers()

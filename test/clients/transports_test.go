@@ -182,9 +182,7 @@ var trials = []accessCase{
 	{"Tribes.MembershipLog", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Tribes.Groups", of(nil), "invalid invalid invalid not_found not_found"},
 	{"Tribes.RemoveGroup", of(nil), "invalid invalid invalid not_found not_found"},
-	{"Reports.Send", about("edit", nil), "not_found not_found not_found not_found not_found"},
-	{"Reports.List", of(nil), "invalid invalid invalid not_found not_found"},
-	{"Reports.Decide", of(nil), "invalid invalid invalid not_found not_found"},
+	{"Reports.Send", about("poll", object{"reason": "SPAM"}), "invalid ok ok ok not_found"},
 	{"Posts.List", of(nil), "ok ok ok ok ok"}, // A group has no posts.
 	{"Posts.Get", about("edit", nil), "not_found not_found not_found not_found not_found"},
 	{"Posts.Change", about("edit", nil), "not_found not_found not_found not_found not_found"},

@@ -11,9 +11,9 @@ import (
 )
 
 // reportItem reports an item, and returns the open cases.
-func (g *albumFixture) reportItem(who entity.Caller, id uint64) []*pb.ReportCaseItem {
+func (g *albumFixture) reportItem(who entity.Caller, id uint64) []*pb.GetCaseResponse {
 	do[*pb.SendReportResponse](g.server, who, "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id, Reason: 1})
-	return do[*pb.ListReportsResponse](g.server, g.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: g.tribe}).Cases
+	return g.cases(g.people[0], g.tribe)
 }
 
 // createFriendsAlbum makes another album, which is for the friends of its maker.
@@ -41,7 +41,7 @@ func (g *albumFixture) makeMinor(minor entity.Caller) {
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: minor.User, BirthDate: "2011-06-15"})
 }
 
-// canFetchTribeFile reports whether somebody can fetch a cover, or the file of a case.
+// canFetchTribeFile reports whether somebody can fetch a cover.
 func (g *albumFixture) canFetchTribeFile(who entity.Caller, ref string) bool {
 	return (&albumFixture{tribeFixture: g.tribeFixture}).canFetch(who, ref)
 }
@@ -54,7 +54,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	g.add(g.people[1], 1)
 	ref := g.add(uploader, 2)
 	all := g.reportItem(reporter, 2)
-	if len(all) != 1 || all[0].About.Accused != uploader.User || all[0].Content.GetImage().GetCaption() != "canary" || !g.canFetchTribeFile(g.people[0], ref) {
+	if len(all) != 1 || all[0].Case.About != uploader.User || all[0].Entries[0].Evidence.Content.GetImage().GetCaption() != "canary" || !g.canFetchEvidence(g.people[0], all[0], ref) {
 		t.Fatalf("the cases are %v, want one about the uploader, whose image the moderator can fetch", all)
 	}
 	g.WaitAndSettle(time.Second)
@@ -63,16 +63,16 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 	if all = g.reportItem(reporter, 3); len(all) != 3 {
 		t.Fatalf("another caption and another item make the cases %v, want 3", all)
 	}
-	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: all[0].Id, Remove: true, Reason: "no"})
+	g.decideReport(g.people[0], all[0], pb.CaseDecision_REMOVE)
 	if g.WaitAndSettle(time.Minute); g.countVisible(reporter) != 2 {
 		t.Errorf("the album has %d items, want all but the one that was removed", g.countVisible(reporter))
 	}
 	do[*pb.RemoveAlbumItemResponse](g.server, uploader, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 3})
-	if g.WaitAndSettle(time.Minute); !g.canFetchTribeFile(g.people[0], ref) {
+	if g.WaitAndSettle(time.Minute); !g.canFetchEvidence(g.people[0], all[2], ref) {
 		t.Error("the uploader has taken the image out of its case")
 	}
 	for _, c := range all[1:] { // Their items are gone.
-		do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: c.Id, Remove: true, Reason: "no"})
+		g.decideReport(g.people[0], c, pb.CaseDecision_REMOVE)
 	}
 	g.WaitAndSettle(time.Minute)
 	if files := do[*pb.ListFilesResponse](g.server, uploader, "Files.List", &pb.ListFilesRequest{}).Files; len(files) > 0 || g.countVisible(reporter) != 1 {
@@ -231,7 +231,7 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 	remove(maker, 2)
 	g.requestRemoval(g.people[3], 3)
 	remove(uploader, 3)
-	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reportItem(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
+	g.decideReport(g.people[0], g.reportItem(g.people[3], 4)[0], pb.CaseDecision_REMOVE)
 	uploadAgain := func(like string) string {
 		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
 		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Metadata: &pb.FileMetadata{Kind: pb.FileMetadata_IMAGE, Bytes: 9}})

@@ -1,6 +1,7 @@
 package features_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,29 +12,53 @@ import (
 	"kith/actors/pb"
 )
 
-// These tests follow reports to the operator, who is the caller "moderator".
+// These tests follow reports to their reviewers. The server key "moderator" stands for staff.
 
 func (s *server) sendReport(who entity.Caller, req *pb.SendReportRequest) {
 	s.T.Helper()
 	if req.Reason == 0 {
-		req.Reason = pb.CaseReport_SPAM
+		req.Reason = pb.Case_SPAM
 	}
 	do[*pb.SendReportResponse](s, who, "Reports.Send", req)
 }
 
-func (s *server) cases(who entity.Caller, place uint64) []*pb.ReportCaseItem {
+// cases returns the open cases of a tribe, or those of staff if tribe is 0, as a reviewer sees them.
+func (s *server) cases(who entity.Caller, tribe uint64) (all []*pb.GetCaseResponse) {
 	s.T.Helper()
-	return do[*pb.ListReportsResponse](s, who, "Reports.List", &pb.ListReportsRequest{ConversationId: place}).Cases
-}
-
-func (s *server) removals(who entity.Caller) (all []string) {
-	for _, n := range do[*pb.RemovalNoticesResponse](s, who, "Reports.Notices", &pb.RemovalNoticesRequest{}).Notices {
-		all = append(all, strings.TrimSpace(fmt.Sprint(n.Kind, " ", n.Reason)))
+	req := &pb.ListCasesRequest{TribeId: tribe}
+	if tribe == 0 {
+		req.Queue = pb.StaffMember_MODERATOR
+	}
+	for _, c := range do[*pb.ListCasesResponse](s, who, "Cases.List", req).Cases {
+		do[*pb.ClaimCaseResponse](s, who, "Cases.Claim", &pb.ClaimCaseRequest{CaseId: c.Id})
+		all = append(all, do[*pb.GetCaseResponse](s, who, "Cases.Get", &pb.GetCaseRequest{CaseId: c.Id, Review: true}))
 	}
 	return all
 }
 
-func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
+func (s *server) decideReport(who entity.Caller, c *pb.GetCaseResponse, outcome pb.CaseDecision_Outcome) {
+	s.T.Helper()
+	do[*pb.DecideCaseResponse](s, who, "Cases.Decide", &pb.DecideCaseRequest{
+		CaseId: c.Case.Id, SeenSeq: c.Case.LastSeq, Decision: &pb.CaseDecision{Outcome: outcome, Statement: "no"},
+	})
+}
+
+func (s *server) canFetchEvidence(who entity.Caller, c *pb.GetCaseResponse, ref string) bool {
+	return s.CallInternal(who, "Files.Locate", &pb.LocateFileRequest{File: &pb.FilePlace{Ref: ref, CaseId: c.Case.Id}}).Err == nil
+}
+
+func reportTexts(cases ...*pb.GetCaseResponse) (texts []string) {
+	for _, c := range cases {
+		for _, entry := range c.Entries {
+			if entry.Type == pb.CaseEntry_REPORT {
+				texts = append(texts, entry.Text)
+			}
+		}
+	}
+	return texts
+}
+
+func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	owner, admin, stranger := g.people[0], g.people[1], g.SignUp("stranger")
@@ -48,17 +73,17 @@ func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
 	g.ban(g.people[2])
 	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Text: "they have banned me"})
 	g.sendReport(stranger, &pb.SendReportRequest{ConversationId: g.tribe})
-	all := g.cases(moderator, g.tribe)
-	if len(all) != 2 || !strings.Contains(all[1].Content.String(), "vile") || all[1].About.Reporters != 2 || all[1].Reports[1].Text == "" {
-		t.Fatalf("the operator has %v, want a case for each description, and what the banned person has written", all)
+	all := g.cases(moderator, 0)
+	if len(all) != 1 || !strings.Contains(all[0].String(), "vile") || all[0].Case.Reporters != 2 || reportTexts(all...)[1] == "" {
+		t.Fatalf("staff have %v, want one case with each description, and what the banned person has written", all)
 	}
 	if len(g.cases(admin, g.tribe))+len(g.notices(admin)) > 0 {
 		t.Error("a moderator learns that the tribe was reported")
 	}
 	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(admin)
-	if g.WaitAndSettle(time.Minute); g.CountRowsWith(cover) > 0 || len(g.cases(moderator, g.tribe)) != 2 {
-		t.Errorf("%d rows have the cover of an erased person; want none, and both cases", g.CountRowsWith(cover))
+	if g.WaitAndSettle(time.Minute); !g.canFetchEvidence(moderator, all[0], cover) {
+		t.Error("the uploader's erasure deleted the cover from an open case")
 	}
 	do[*pb.ChangeTribeResponse](g.server, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Visibility: pb.Conversation_HIDDEN})
 	if _, err := g.Try(g.SignUp("other"), "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Reason: 1}); err == nil || err.Code != entity.NotFound {
@@ -66,7 +91,7 @@ func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
 	}
 }
 
-func TestModeration_PageReportsGoToOperator(t *testing.T) {
+func TestModeration_PageReportsGoToStaff(t *testing.T) {
 	t.Parallel()
 	g := &albumFixture{tribeFixture: &tribeFixture{server: newServer(t)}}
 	star, fan, stranger := g.SignUp("star"), g.SignUp("fan"), g.SignUp("stranger")
@@ -76,93 +101,77 @@ func TestModeration_PageReportsGoToOperator(t *testing.T) {
 	g.seq = do[*pb.CreateAlbumResponse](g.server, star, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
 	ref := g.add(star, 1)
 	thread := do[*pb.OpenThreadResponse](g.server, fan, "Comments.Open", &pb.OpenThreadRequest{ConversationId: g.tribe, Seq: g.seq}).ConversationId
-	for _, req := range []*pb.SendReportRequest{{Seq: g.seq, ItemId: 1}, {PlaceId: thread, Seq: g.Send(fan, thread, "rude")}, {Seq: g.seq}, {}} {
-		req.ConversationId = g.tribe
+	for _, req := range []*pb.SendReportRequest{{Seq: g.seq, ItemId: 1}, {ConversationId: thread, Seq: g.Send(fan, thread, "rude")}, {Seq: g.seq}, {}} {
+		req.ConversationId = cmp.Or(req.ConversationId, g.tribe)
 		g.sendReport(stranger, req)
 	}
-	all := g.cases(moderator, g.tribe)
-	if len(all) != 4 || !g.canFetchTribeFile(moderator, ref) {
-		t.Fatalf("the operator has %v, want four cases and the image", all)
+	all := g.cases(moderator, 0)
+	if len(all) != 4 || !g.canFetchEvidence(moderator, all[0], ref) {
+		t.Fatalf("staff have %v, want four cases and the image", all)
 	}
-	if _, err := g.Try(star, "Reports.List", &pb.ListReportsRequest{ConversationId: g.tribe}); err == nil || g.canFetchTribeFile(fan, ref) || g.canFetch(moderator, ref) {
+	if _, err := g.Try(star, "Cases.List", &pb.ListCasesRequest{TribeId: g.tribe}); err == nil || g.canFetchEvidence(fan, all[0], ref) || g.canFetch(moderator, ref) {
 		t.Error("the owner of the page lists its cases, a follower fetches their file, or a key fetches that of a post")
 	}
 	for _, c := range all[:2] {
-		do[*pb.DecideReportResponse](g.server, moderator, "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: c.Id, Remove: true, Reason: "no"})
+		g.decideReport(moderator, c, pb.CaseDecision_REMOVE)
 	}
-	if got := fmt.Sprint(g.countVisible(fan), g.removals(star), g.removals(fan), g.CountRowsWith("rude")); got != "0 [ALBUM_ITEM no] [COMMENT no] 0" {
-		t.Errorf("items, notices and rows with the comment: %s", got)
+	if got := fmt.Sprint(g.countVisible(fan), g.CountRowsWith("rude")); got != "0 1" {
+		t.Errorf("items and rows with the comment: %s, want only the evidence", got)
 	}
 	g.DeleteAccount(star)
-	if g.WaitAndSettle(time.Minute); g.CountRowsWith("Caves")+g.CountRows("OperatorCase") > 0 {
-		t.Error("the cases have outlived the erasure of the owner")
+	g.decideReport(moderator, all[2], pb.CaseDecision_REMOVE)
+	if g.WaitAndSettle(time.Minute); g.CountRowsWith("Caves")+g.CountRows("IndexedBlob") > 0 {
+		t.Error("the evidence of closed cases has outlived the erasure of the owner")
 	}
 }
 
-func TestModeration_TribeCannotHideCaseFromOperator(t *testing.T) {
+func TestModeration_TribeCannotHideCaseFromStaff(t *testing.T) {
 	t.Parallel()
 	d := newTribeFixture(t, 3)
 	owner, friend := d.people[0], d.people[1]
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
 	d.sendReport(d.people[2], &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post})
-	do[*pb.DecideReportResponse](d.server, friend, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: d.cases(friend, d.tribe)[0].Id})
-	if len(d.cases(friend, d.tribe)) != 0 || len(d.cases(moderator, d.tribe)) != 1 {
-		t.Fatal("a moderator has dismissed a case about the owner for the operator, or not for themselves")
+	d.decideReport(friend, d.cases(friend, d.tribe)[0], pb.CaseDecision_DISMISS)
+	d.sendReport(friend, &pb.SendReportRequest{ConversationId: d.tribe, UserId: d.people[2].User})
+	if len(d.cases(friend, d.tribe)) != 1 || len(d.cases(moderator, 0)) != 1 {
+		t.Fatal("a moderator has dismissed a case about the owner for staff, or not for themselves")
 	}
-	do[*pb.DissolveTribeResponse](d.server, owner, "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: d.tribe})
-	d.WaitAndSettle(8 * 24 * time.Hour)
-	if all := d.cases(moderator, d.tribe); len(all) != 1 || all[0].Content == nil {
-		t.Errorf("after the end of the tribe the operator has %v, want the case with its copy", all)
+	do[*pb.DissolveResponse](d.server, moderator, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: d.tribe})
+	if _, err := d.Try(friend, "Cases.List", &pb.ListCasesRequest{TribeId: d.tribe}); err == nil || len(d.cases(moderator, d.tribe)) != 1 {
+		t.Error("a dissolved tribe's queue is open to its moderators, or closed to a server key")
 	}
-	if d.WaitAndSettle(23 * 24 * time.Hour); d.CountRowsWith("the caves are open")+d.CountRows("OperatorCase") > 0 {
-		t.Error("the case has outlived report_ttl")
+	for range 3 {
+		d.WaitAndSettle(20 * 24 * time.Hour)
+	}
+	if all := d.cases(moderator, 0); len(all) != 2 || !strings.Contains(all[0].String(), "the caves are open") {
+		t.Errorf("staff have %v, want the case with its evidence, and the one that the tribe left undecided", all)
 	}
 }
 
-func TestModeration_SevereAndEscalatedCasesComeFirst(t *testing.T) {
+func TestModeration_500ReportsMakeOneCase(t *testing.T) {
 	t.Parallel()
-	d := newTribeFixture(t, 3)
-	owner, spammer, reporter := d.people[0], d.people[1], d.people[2]
-	report := func(seq uint64, reason pb.CaseReport_Reason) {
-		d.sendReport(reporter, &pb.SendReportRequest{ConversationId: d.tribe, Seq: seq, Reason: reason})
-	}
-	waiting := func() (all []string) {
-		for cursor, more := "", true; more; more = cursor != "" {
-			page := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{Cursor: cursor, Limit: 1})
-			for _, c := range page.Cases {
-				all = append(all, fmt.Sprint(c.Kind, " ", c.Severe, " of ", page.All.Severe+page.All.Others))
-			}
-			cursor = page.Cursor
-		}
-		return all
-	}
-	d.SetLimit("max_reports_per_day", 200)
-	first := d.Send(spammer, d.tribe, "spam")
-	report(first, pb.CaseReport_SPAM)
-	for range 49 { // The moderators have no room for more about this person.
-		report(d.Send(spammer, d.tribe, "spam"), pb.CaseReport_SPAM)
-	}
-	if got := waiting(); len(got) > 0 {
-		t.Errorf("spam makes the operator have %q", got)
-	}
-	report(d.Send(spammer, d.tribe, "worse"), pb.CaseReport_ILLEGAL)
-	do[*pb.DecideReportResponse](d.server, owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: d.cases(owner, d.tribe)[1].Id, Escalate: true})
-	report(first, pb.CaseReport_CHILD_SAFETY)
-	report(0, pb.CaseReport_HATE)
-	if got := strings.Join(waiting(), ", "); got != "POST true of 4, POST true of 4, POST false of 4, TRIBE false of 4" {
-		t.Errorf("the operator has %s", got)
-	}
-	if _, err := d.Try(owner, "Reports.Waiting", &pb.WaitingReportsRequest{}); err == nil {
-		t.Error("a user lists what waits for the operator")
-	}
+	d := newTribeFixture(t, 2)
+	post := d.postFor(d.people[1], pb.TextContent("spam"), pb.Readers_PUBLIC)
 	d.SetLimits(minimumLimits)
-	d.DeleteAccount(spammer)
-	if d.WaitAndSettle(time.Minute); fmt.Sprint(waiting()) != "[TRIBE false of 1]" {
-		t.Errorf("after an erasure the operator has %q", waiting())
+	reporters := make([]entity.Caller, 500)
+	for i := range reporters {
+		reporters[i] = d.SignUp(fmt.Sprint("reporter", i))
+		d.sendReport(reporters[i], &pb.SendReportRequest{ConversationId: d.tribe, Seq: post})
+	}
+	d.sendReport(reporters[0], &pb.SendReportRequest{ConversationId: d.tribe, Seq: post, Reason: pb.Case_ILLEGAL, Text: "late and severe"})
+	all := d.cases(moderator, 0)
+	if d.CountRows("Case") != 1 || len(all) != 1 || all[0].Case.Reporters != 500 || !slices.Contains(reportTexts(all...), "late and severe") {
+		t.Fatalf("staff have %v, want one case with 500 reporters and the severe report", all)
+	}
+	d.decideReport(moderator, all[0], pb.CaseDecision_REMOVE)
+	for _, who := range reporters {
+		if got := do[*pb.MyCasesResponse](d.server, who, "Cases.Mine", &pb.MyCasesRequest{}).Cases; len(got) != 1 || got[0].Outcome != pb.CaseDecision_REMOVE || !got[0].Unread {
+			t.Fatalf("%s has the cases %v, want one unread removal", who.User, got)
+		}
 	}
 }
 
-func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
+func TestModeration_ReportedForwardOutlivesOriginal(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	author, spreader := g.SignUp("author"), g.people[1]
@@ -171,36 +180,17 @@ func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
 	group := do[*pb.CreateTribeGroupResponse](g.server, spreader, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: g.tribe, Name: "crew"}).ConversationId
 	g.Join(g.people[2], group)
 	g.forwardTo(spreader, direct, group, seq)
-	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, PlaceId: group, Seq: g.Send(spreader, group, "look") - 1})
+	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: group, Seq: g.Send(spreader, group, "look") - 1})
 	ref := image.GetImage().Media.Ref
-	if c := g.cases(g.people[0], g.tribe)[0]; c.Content.GetImage() == nil || !g.canFetchTribeFile(g.people[0], ref) {
-		t.Errorf("the case is %v, want one with an image that can be fetched", c)
-	}
 	g.SetExternalReply("Accounts.RecordErasure", &pb.RecordErasureResponse{})
 	g.DeleteAccount(author)
-	if g.WaitAndSettle(time.Minute); g.cases(g.people[0], g.tribe)[0].Content != nil || g.CountRowsWith(ref) > 0 {
-		t.Error("the image has outlived the erasure of its author")
+	g.WaitAndSettle(time.Minute)
+	c := g.cases(g.people[0], g.tribe)[0]
+	if !c.Entries[0].Evidence.Forwarded || !g.canFetchEvidence(g.people[0], c, ref) {
+		t.Errorf("the case is %v, want a forwarded image that can be fetched", c)
 	}
-}
-
-func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
-	t.Parallel()
-	d := newTribeFixture(t, 3)
-	owner, author, guest := d.people[0], d.people[1], d.people[2]
-	post := d.Send(author, d.tribe, "mine")
-	thread := do[*pb.OpenThreadResponse](d.server, guest, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
-	revoke := func(who entity.Caller, in, seq uint64) {
-		do[*pb.RevokeResponse](d.server, who, "Messages.Revoke", &pb.RevokeRequest{ConversationId: in, Seq: seq})
-	}
-	revoke(author, thread, d.Send(guest, thread, "one")) // No moderator.
-	revoke(owner, thread, d.Send(guest, thread, "two"))
-	if _, err := d.Try(author, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.Send(guest, thread, "three"), Reason: "a letter"}); err == nil {
-		t.Error("any member can give a reason")
-	}
-	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: post, Reason: "Rule 1"})
-	revoke(owner, d.tribe, d.post)
-	if got := fmt.Sprint(d.removals(guest), d.removals(author), d.removals(owner)); got != "[COMMENT] [POST Rule 1] []" {
-		t.Errorf("the notices are %s", got)
+	if g.decideReport(g.people[0], c, pb.CaseDecision_DISMISS); g.CountRowsWith(ref)+g.CountRows("IndexedBlob") > 0 {
+		t.Error("the image has outlived the dismissal")
 	}
 }
 
@@ -214,37 +204,17 @@ func TestModeration_ReportCarriesNoTextFromBannedOrToMinor(t *testing.T) {
 	d.Join(eve, group)
 	seq := d.Send(d.people[0], group, "hello")
 	d.ban(eve)
-	do[*pb.SendReportResponse](d.server, eve, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM, Text: "banned"})
-	do[*pb.SendReportResponse](d.server, d.SignUp("stranger"), "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_SPAM, Text: "stranger"})
-	texts := func(c entity.Caller) (all []string) {
-		for _, item := range do[*pb.ListReportsResponse](d.server, c, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases {
-			all = append(all, item.Reports[0].Text)
-		}
-		return all
-	}
+	do[*pb.SendReportResponse](d.server, eve, "Reports.Send", &pb.SendReportRequest{ConversationId: group, Seq: seq, Reason: pb.Case_SPAM, Text: "banned"})
+	do[*pb.SendReportResponse](d.server, d.SignUp("stranger"), "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.Case_SPAM, Text: "stranger"})
+	adult := d.SignUp("adult")
+	d.Join(adult, d.tribe)
+	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: adult.User, Give: []uint32{1}})
+	texts := func(c entity.Caller) []string { return reportTexts(d.cases(c, d.tribe)...) }
 	if got := texts(kid); !slices.Equal(got, []string{"", ""}) {
 		t.Errorf("a minor reads %q", got)
 	}
-	if got := texts(entity.KeyCaller(1, "shop", "")); !slices.Equal(got, []string{"", "stranger"}) {
+	if got := texts(adult); !slices.Equal(got, []string{"", "stranger"}) {
 		t.Errorf("other moderators read %q", got)
-	}
-}
-
-func TestModeration_ReportRevealsNoFormerMember(t *testing.T) {
-	t.Parallel()
-	p := newPushFixture(t)
-	tribe := p.createJoinedTribe()
-	p.run("bob", "Groups.Leave", "conversation_id: %d", tribe)
-	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
-	report := func(by, of string) *entity.Error {
-		_, refused := p.Try(caller(1, by), "Reports.Send", &pb.SendReportRequest{ConversationId: tribe, UserId: of, Reason: pb.CaseReport_SPAM})
-		return refused
-	}
-	if refused := report("ann", "bob"); refused != nil {
-		t.Errorf("somebody escapes a report by leaving: %v", refused)
-	}
-	if former, never := report("cat", "bob"), report("cat", "eve"); former == nil || former.Msg != never.Msg {
-		t.Errorf("a former member gets %v, want the same as a stranger: %v", former, never)
 	}
 }
 
@@ -256,13 +226,10 @@ func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
 	d.Block(ann, ex)
 	d.Block(ann, cat) // If the text of a member were dropped, blocks would find out who has reported.
 	for _, c := range []entity.Caller{cat, ex, eve} {
-		do[*pb.SendReportResponse](d.server, c, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: post, Reason: pb.CaseReport_SPAM, Text: c.User})
+		do[*pb.SendReportResponse](d.server, c, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: post, Reason: pb.Case_SPAM, Text: c.User})
 	}
-	var texts []string
-	for _, said := range do[*pb.ListReportsResponse](d.server, ann, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases[0].Reports {
-		texts = append(texts, said.Text)
-	}
-	if got, want := fmt.Sprintf("%q", texts), `["" "eve" "person2"]`; got != want {
+	texts := reportTexts(d.cases(ann, d.tribe)...)
+	if got, want := fmt.Sprintf("%q", texts), `["person2" "" "eve"]`; got != want {
 		t.Errorf("the texts are %s, want %s", got, want)
 	}
 }
@@ -279,25 +246,10 @@ func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
 		d.Block(admin, ex)
 		d.sendReport(ex, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.postFor(author, pb.TextContent("hello"), pb.Readers_PUBLIC), Text: "canary"})
 		open := d.cases(admin, d.tribe)[0]
-		if open.Reports[0].Text != "" {
-			t.Errorf("%s reads %q from somebody whom they have blocked", admin.User, open.Reports[0].Text)
+		if reportTexts(open)[0] != "" {
+			t.Errorf("%s reads %q from somebody whom they have blocked", admin.User, reportTexts(open)[0])
 		}
-		do[*pb.DecideReportResponse](d.server, owner, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: open.Id})
-	}
-}
-
-func TestModeration_BlockedModeratorCannotWriteInReasons(t *testing.T) {
-	t.Parallel()
-	d := newTribeFixture(t, 3)
-	ex, author, guest := d.people[0], d.people[1], d.people[2]
-	first, second := d.Send(author, d.tribe, "one"), d.Send(author, d.tribe, "two")
-	do[*pb.SendReportResponse](d.server, guest, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: second, Reason: pb.CaseReport_SPAM})
-	d.Block(author, ex)
-	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: first, Reason: "I will find you"})
-	id := do[*pb.ListReportsResponse](d.server, ex, "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases[0].Id
-	do[*pb.DecideReportResponse](d.server, ex, "Reports.Decide", &pb.DecideReportRequest{ConversationId: d.tribe, CaseId: id, Remove: true, Reason: "tonight"})
-	if got := fmt.Sprint(d.removals(author)); got != "[POST POST]" {
-		t.Errorf("the notices are %s, want both without a reason", got)
+		d.decideReport(owner, open, pb.CaseDecision_DISMISS)
 	}
 }
 
@@ -309,36 +261,9 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 	for range 20 {
 		d.sendReport(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "harmless")})
 	}
-	d.sendReport(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.CaseReport_CHILD_SAFETY})
-	if all := do[*pb.WaitingReportsResponse](d.server, moderator, "Reports.Waiting", &pb.WaitingReportsRequest{}).All; all.Severe != 1 {
-		t.Errorf("the operator has %v, want a severe case", all)
-	}
-	for range 9 {
-		d.sendReport(puppet, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "harmless"), Reason: pb.CaseReport_ILLEGAL})
-	}
-	if _, err := d.Try(witness, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(owner, d.tribe, "vile"), Reason: pb.CaseReport_ILLEGAL}); err == nil {
-		t.Error("a severe report is accepted, though the operator has no room for it")
-	}
-}
-
-func TestModeration_StrangerCannotWriteToMinorInReasons(t *testing.T) {
-	t.Parallel()
-	s := newServerWithAges(t)
-	eve, _ := s.declareAge("eve", adult)
-	kim, _ := s.declareAge("kim", "2011-06-15")
-	d := &tribeFixture{server: s, people: []entity.Caller{eve, kim}}
-	d.createTribeWithPost("Paddlers")
-	remove := func(by entity.Caller, place uint64, reason string) {
-		do[*pb.RevokeResponse](s, by, "Messages.Revoke", &pb.RevokeRequest{ConversationId: place, Seq: d.Send(kim, place, "hi"), Reason: reason})
-	}
-	remove(eve, d.tribe, "write to me elsewhere")
-	remove(eve, d.thread, "tell nobody")
-	remove(moderator, d.tribe, "of the operator")
-	do[*pb.SendFriendResponse](s, kim, "Friends.SendRequest", &pb.SendFriendRequest{UserId: "eve"})
-	do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
-	remove(eve, d.tribe, "of a friend")
-	if got, want := fmt.Sprint(s.removals(kim)), "[POST of a friend POST of the operator COMMENT POST]"; got != want {
-		t.Errorf("the notices are %s, want %s", got, want)
+	d.sendReport(witness, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.post, Reason: pb.Case_CHILD_SAFETY})
+	if all := d.cases(moderator, 0); len(all) != 21 || !all[0].Case.Severe {
+		t.Errorf("staff have %v, want 21 cases with the severe one first", all)
 	}
 }
 
@@ -347,7 +272,7 @@ func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	owner, post := g.people[0], g.postFor(g.people[1], pb.TextContent("rude"), pb.Readers_PUBLIC)
-	for i := range 10 { // As many as a case keeps.
+	for i := range 30 { // More than a case stores.
 		g.sendReport(g.SignUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
 	}
 	g.sendReport(g.people[2], &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})

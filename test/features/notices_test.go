@@ -439,10 +439,10 @@ func TestNotices_ReportNoticeIsDeletedWithLastVisibleCase(t *testing.T) {
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "eve" reason: SPAM`, tribe)
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
 	cases := p.cases(caller(1, "ann"), tribe)
-	p.run("ann", "Reports.Decide", "conversation_id: %d case_id: %d", tribe, cases[0].Id)
+	p.decideReport(caller(1, "ann"), cases[0], pb.CaseDecision_DISMISS)
 	p.wantNotices("a case is left", "ann", "[REPORTED]")
 	p.wantNotices("only the case about him is left", "bob", "[]")
-	p.run("ann", "Reports.Decide", "conversation_id: %d case_id: %d escalate: true", tribe, cases[1].Id)
+	p.run("ann", "Cases.Move", "case_id: %d queue: MODERATOR", cases[1].Case.Id)
 	p.wantNotices("the last one is handed over", "ann", "[]")
 }
 

@@ -88,8 +88,8 @@ func TestPosts_EditedPostCanBeReportedAgain(t *testing.T) {
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
 	do[*pb.LeaveResponse](d.server, d.people[1], "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, UserId: d.people[1].User, Reason: 1})
-	all := do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Cases
-	if len(all) != 3 || all[1].Content.GetText().GetText() != "abuse" {
+	all := d.cases(d.people[0], d.tribe)
+	if len(all) != 3 || all[1].Entries[0].Evidence.Content.GetText().GetText() != "abuse" {
 		t.Errorf("the cases are %v, want one for each version, and one about the person who has left", all)
 	}
 }

@@ -61,7 +61,7 @@ func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
 	if _, refused := d.Try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
 		t.Error("a moderator enters a closed group")
 	}
-	if _, refused := d.Try(owner, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM}); refused == nil {
+	if d.sendReport(owner, &pb.SendReportRequest{ConversationId: group, Seq: seq}); len(d.cases(owner, d.tribe)) > 0 {
 		t.Error("a moderator who was removed gets a message with its files by reporting it to themselves")
 	}
 }
@@ -127,10 +127,9 @@ func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
 	}
 }
 
-func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
-	skipIfShort(t)
+func TestTribes_GroupsAreLimited(t *testing.T) {
 	t.Parallel()
-	d := newTribeFixture(t, 12)
+	d := newTribeFixture(t, 2)
 	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
 		for ; done <= 60; done++ {
 			if _, refused := d.Try(who, method, req()); refused != nil {
@@ -142,18 +141,6 @@ func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
 	group := func() proto.Message { return &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"} }
 	if ofMember, ofOwner := until(d.people[1], "Tribes.CreateGroup", group), until(d.people[0], "Tribes.CreateGroup", group); ofMember != 5 || ofOwner != 45 {
 		t.Errorf("a member has created %d groups and the owner %d, want 5 and 45", ofMember, ofOwner)
-	}
-	open := func() uint32 {
-		return do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Open
-	}
-	d.SetLimit("max_reports_per_day", 200)
-	for i, accused := range d.people[1:] {
-		until(d.people[1+(i+1)%11], "Reports.Send", func() proto.Message {
-			return &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(accused, d.tribe, "spam"), Reason: 1}
-		})
-		if want := uint32(min(50*(i+1), 500)); open() != want {
-			t.Fatalf("after reports about %d people there are %d cases, want %d", i+1, open(), want)
-		}
 	}
 }
 

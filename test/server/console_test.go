@@ -162,7 +162,7 @@ func TestConsole_HidesContentAndAuditsAccess(t *testing.T) {
 		got = append(got, strings.TrimSpace(i.Reason+" "+i.About))
 	}
 	want := []string{
-		"listed users", "viewed a user u:bob", "listed reports", "listed conversations", "viewed conversation members c:" + talk.String(),
+		"listed users", "viewed a user u:bob", "listed conversations", "viewed conversation members c:" + talk.String(),
 		"listed users reported as underage", "watched live activity, without content",
 	}
 	if !slices.Equal(got, want) || list.Inspections[0].Operator == "" {

@@ -3,7 +3,6 @@ package cases
 import (
 	"cmp"
 
-	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/actors/trust"
@@ -27,7 +26,7 @@ func staffQueue(v *entity.View, req *pb.StaffQueueRequest) (*pb.ListCasesRespons
 }
 
 func tribeQueue(v *entity.View, req *pb.TribeQueueRequest) (*pb.ListCasesResponse, error) {
-	if _, err := conversation.Require(v, pb.Right_DELETE_MESSAGES); err != nil {
+	if err := trust.RequireTribeModerator(v); err != nil {
 		return nil, err
 	}
 	if req.Page == nil {

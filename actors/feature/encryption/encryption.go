@@ -6,9 +6,6 @@
 package encryption
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
@@ -87,9 +84,7 @@ func verify(v *entity.View, req *pb.VerifyCommitmentRequest) (*pb.VerifyCommitme
 	if sent.Revoked {
 		return nil, conversation.ErrRevoked.With(req.Seq)
 	}
-	mac := hmac.New(sha256.New, req.Key)
-	mac.Write([]byte(req.Payload))
-	if len(req.Key) != sha256.Size || !hmac.Equal(mac.Sum(nil), sent.Content.GetEncrypted().GetCommitment()) {
+	if !conversation.MatchesCommitment(sent.Content, req.Key, req.Payload) {
 		return nil, errCommitmentMismatch
 	}
 	return &pb.VerifyCommitmentResponse{UserId: message.By, At: message.At}, nil

@@ -7,7 +7,8 @@
 //   - A conversation decides who may download its attachments (attachments.go).
 //   - The blob index deduplicates content and discards unreferenced objects (blob_index.go).
 //
-// The attachments of encrypted chats have no owner or conversation (encrypted_files.go).
+// The attachments of encrypted chats have no owner or conversation (encrypted_files.go). A case keeps
+// reported files independently of both (evidence.go).
 package files
 
 import (
@@ -65,6 +66,12 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(locate),
 	entity.Query(checkAttachment),
 	entity.Query(find),
+
+	entity.Command(shareOwn),
+	entity.Command(shareEvidence),
+	entity.Command(shareBlob),
+	entity.Command(attachEvidence),
+	entity.Query(findEvidence),
 
 	entity.Command(createEncrypted),
 	entity.Query(encryptedUpload),

@@ -17,6 +17,9 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	if owner == 0 {
 		return nil, errFileNotFound
 	}
+	if req.File.CaseId != 0 {
+		return entity.Ask[*pb.LocateFileResponse](v, &pb.FindEvidenceFileRequest{CaseId: req.File.CaseId, Ref: req.File.Ref})
+	}
 	name, err := requireVisibleAt(v, req.File, owner)
 	if err != nil {
 		return nil, err

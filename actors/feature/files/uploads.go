@@ -161,8 +161,7 @@ func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanRespons
 		return &pb.RecordScanResponse{}, nil //nolint:nilerr // The file was deleted, or this result is a duplicate.
 	}
 	if req.Undecided { // Retry with a per-file timer, so that one file cannot block the queue.
-		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, minRescan), maxRescan)
-		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(wait), &pb.RescanFileRequest{Ref: req.Ref})
+		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(rescanDelay(tx, f)), &pb.RescanFileRequest{Ref: req.Ref})
 		return &pb.RecordScanResponse{}, nil
 	}
 	f = f.CloneVT()
@@ -172,6 +171,10 @@ func recordScan(tx *entity.Tx, req *pb.RecordScanRequest) (*pb.RecordScanRespons
 	}
 	put(tx, id, f)
 	return &pb.RecordScanResponse{}, nil
+}
+
+func rescanDelay(v entity.Viewer, f *pb.OwnFile) time.Duration {
+	return min(max(v.Now().Sub(time.UnixMilli(f.At))/2, minRescan), maxRescan)
 }
 
 func rescan(tx *entity.Tx, req *pb.RescanFileRequest) (*pb.RescanFileResponse, error) {

@@ -148,7 +148,6 @@ func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	groups.DeleteAll(tx, nil)
 	recordRows.DeleteAll(tx, nil)
 	recordPlaces.DeleteAll(tx, nil)
-	tx.Continue(&pb.ExpireReportRequest{})
 	tx.Continue(&pb.ForgetMessagesRequest{From: 1, Through: tx.Head().Seq})
 	return nil
 }

@@ -4,14 +4,6 @@ import "kith/actors/entity"
 
 // Errors that clients can receive.
 var (
-	errOperatorQueueFull = entity.DefineError(entity.TooLarge, "operator_queue_full",
-		"the server's administrators already have too many open reports about this; try again later")
-	errModerationQueueFull = entity.DefineError(entity.TooLarge, "moderation_queue_full",
-		"this tribe's moderators have too many open reports; try again later")
-	errCaseAboutUser = entity.DefineError(entity.Invalid, "case_about_user",
-		"this report is about a user, so there is no content to remove; restrict or ban the user, then dismiss the report")
-	errCaseAboutTribeOrPage = entity.DefineError(entity.Invalid, "case_about_tribe_or_page",
-		"this report is about an entire tribe or page; hide or delete the tribe, or suspend the owner, then dismiss the report")
 	errTribeNotJoinable = entity.DefineError(entity.Denied, "tribe_not_joinable",
 		"this tribe was deleted and is not accepting new members")
 	errTribeGracePeriodRequired = entity.DefineError(entity.Invalid, "tribe_grace_period_required",
@@ -30,14 +22,6 @@ var (
 		"you can be a member of at most {limit} tribes; leave one first")
 	errTribeNameTaken = entity.DefineError(entity.Conflict, "tribe_name_taken",
 		"another tribe has the same or a similar name; choose a different name, or keep the tribe hidden")
-	errCannotReportSelf = entity.DefineError(entity.Invalid, "cannot_report_self",
-		"you cannot report yourself")
-	errReportReasonRequired = entity.DefineError(entity.Invalid, "report_reason_required",
-		"choose a reason for the report")
-	errDailyReportLimitReached = entity.DefineError(entity.TooLarge, "daily_report_limit_reached",
-		"you have reached your daily limit for reports; try again later")
-	errTribeMemberNotFound = entity.DefineError(entity.NotFound, "tribe_member_not_found",
-		"this user is not a member of the tribe")
 	errTooManyTribeTags = entity.DefineError(entity.TooLarge, "too_many_tribe_tags",
 		"a tribe can have at most {limit} tags")
 	errTribeHasInactiveAdmins = entity.DefineError(entity.Denied, "tribe_has_inactive_admins",

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"slices"
 	"time"
 
 	"kith/actors/conversation"
@@ -220,14 +219,11 @@ func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRe
 	}
 }
 
-// beforeForgetPerson deletes an erased user's cases, records and cover image. It runs after the hook in
+// beforeForgetPerson deletes an erased user's records and cover image. It runs after the hook in
 // package groups, which handles their departure.
 func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
-	if !known || !conversation.HasPosts(tx) {
-		return nil
-	}
-	if forgetInCases(tx, m); !isTribe(tx) {
+	if !known || !isTribe(tx) {
 		return nil
 	}
 	dropRecords(tx, m.Number, 0)
@@ -340,15 +336,6 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 		if (t.EndsAt != 0) != info.GetFrozen() {
 			report("the tribe's frozen flag does not match ends_at")
-		}
-	}
-	var ids []uint64
-	for key := range cases.Scan(v, nil) {
-		ids = append(ids, key.Id)
-	}
-	for key := range copies.Scan(v, nil) {
-		if !slices.Contains(ids, key.Id) {
-			report("a snapshot of reported content has no case")
 		}
 	}
 }

@@ -2,8 +2,7 @@
 // bans are in package groups.
 //
 // tribes.go creates and edits tribes, names.go rejects confusable names, members.go maintains the
-// membership log, groups.go manages a tribe's groups, and dissolve.go deletes tribes. reports.go and
-// cases.go implement the moderation queue, and operator.go escalates cases to the server's operator.
+// membership log, groups.go manages a tribe's groups, and dissolve.go deletes tribes.
 package tribes
 
 import (
@@ -68,24 +67,10 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Before(beforeDissolvePage),
 	entity.After(onGroupDissolved),
 
-	entity.Command(report),
-	entity.Query(quote),
-	entity.Query(mayReport),
-	entity.Command(reported),
-	entity.Query(listCases),
-	entity.Command(decide),
-	entity.Command(expire),
-	entity.Command(removeReported),
-	entity.Before(beforeRevoke),
-	entity.Command(notify),
-	entity.Query(listNotices),
-	entity.Command(updateQueue),
-	entity.Query(listWaiting),
 	entity.Verify(pb.Kind_CONVERSATION, check),
-	entity.Verify(pb.Kind_NAME, checkWaiting),
 }, SimHints: entity.SimHints{Values: map[string][]string{
 	"name": {"Paddlers", "Hikers"}, "visibility": {"PUBLIC", "LISTED"}, "join_rule": {"OPEN"}, "tags": {"kayak"},
-	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""}, "place_id": {"0"}, "item_id": {"0", "0", "0", "1"},
+	"cover": {""}, "home": {"", "861fb4667ffffff"}, "link": {""},
 }}}
 
 // Length limits in characters.
@@ -370,7 +355,7 @@ func mayFetchFile(v *entity.View, req *pb.MayFetchTribeFileRequest) (*pb.MayFetc
 	if cover := conversation.CoverFor(v); cover != nil && cover.Media.Ref == req.Ref {
 		return &pb.MayFetchTribeFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil
 	}
-	return &pb.MayFetchTribeFileResponse{Yes: inCase(v, req.Ref)}, nil
+	return &pb.MayFetchTribeFileResponse{}, nil
 }
 
 func isTribe(v entity.Viewer) bool { return conversation.Of(v).GetType() == pb.Conversation_TRIBE }
@@ -388,12 +373,8 @@ func require(v entity.Viewer) (*pb.Conversation, *pb.Member, error) {
 	return conversation.Of(v), me, nil
 }
 
-// requireModerator returns an error unless the caller has the DELETE_MESSAGES right in this tribe. The
-// tenant can also moderate pages and dissolved tribes.
+// requireModerator returns an error unless the caller has the DELETE_MESSAGES right in this tribe.
 func requireModerator(v entity.Viewer) error {
-	if v.Caller().IsTenant() && conversation.HasPosts(v) {
-		return nil
-	}
 	_, me, err := require(v)
 	if err != nil {
 		return err

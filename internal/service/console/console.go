@@ -1,7 +1,7 @@
 // Package console implements the API of the operator console (web/src/console). Package httpapi
 // authorizes the requests.
 //
-// Responses contain a message's content only if it was reported to the operator. Each access to
+// Responses never contain a message's content. Each access to
 // personal data is recorded before the response is sent. The cost of a request does not grow with
 // the size of the store.
 package console
@@ -16,7 +16,6 @@ import (
 	"kith/actors/tenancy"
 	"kith/gateway/httpapi"
 	"kith/internal/monitor"
-	"kith/internal/service/files"
 	"kith/internal/service/signin"
 	"kith/internal/service/webhooks"
 )
@@ -50,7 +49,6 @@ type Console struct {
 	Monitor  *monitor.Monitor
 	Log      *monitor.Log
 	Webhooks *webhooks.Worker
-	Files    *files.Service
 	Backups  func() BackupStatus
 	Settings func() []Setting
 	Mailbox  *signin.Mailbox // may be nil
@@ -75,10 +73,6 @@ func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 		"user/age":             httpapi.JSONHandler(c.correctAge),
 		"user/dismiss-reports": httpapi.JSONHandler(c.dismissReports),
 		"ages":                 httpapi.JSONHandler(c.reportedUsers),
-		"reports":              httpapi.JSONHandler(c.reports),
-		"reports/case":         httpapi.JSONHandler(c.report),
-		"reports/file":         httpapi.JSONHandler(c.reportedFile),
-		"reports/decide":       httpapi.JSONHandler(c.decide),
 		"conversations":        httpapi.JSONHandler(c.conversations),
 		"conversation":         httpapi.JSONHandler(c.conversation),
 		"live":                 httpapi.JSONHandler(c.live),
@@ -139,7 +133,7 @@ func (c *Console) tenantNotices(all []*tenancy.Tenant) (notices []monitor.Notice
 			notices = append(notices, monitor.Notice{What: "The webhook for " + of.Name + " is failing", Why: s.Host + ": " + s.Error + ".", Page: "webhooks", Tenant: of.Name})
 		}
 		t := tenant{Console: c, name: of.Name, number: of.Number, policy: of.Policy}
-		notices = append(append(notices, t.reportNotices()...), t.ageNotices()...)
+		notices = append(append(notices, t.caseNotices()...), t.ageNotices()...)
 	}
 	return notices
 }

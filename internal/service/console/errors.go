@@ -8,10 +8,6 @@ var (
 		"tenant must be one of: {tenants}")
 	errConsoleConversationNotFound = entity.DefineError(entity.NotFound, "console_conversation_not_found",
 		"no conversation with this ID exists in {tenant}")
-	errConsoleReportNotFound = entity.DefineError(entity.NotFound, "console_report_not_found",
-		"this report was not found; it may already be resolved")
-	errConsoleReportFileNotFound = entity.DefineError(entity.NotFound, "console_report_file_not_found",
-		"this file is not part of the report")
 	errConsoleUserNotFound = entity.DefineError(entity.NotFound, "console_user_not_found",
 		"no user with this ID exists in {tenant}")
 	errWebhookAttemptNotFound = entity.DefineError(entity.NotFound, "webhook_attempt_not_found",

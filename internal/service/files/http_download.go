@@ -38,7 +38,7 @@ type downloadTargetKey struct{}
 func filePlace(x *httpapi.Exchange) (*pb.FilePlace, *httpapi.Problem) {
 	query := x.Ctx.QueryArgs()
 	place := &pb.FilePlace{Ref: x.PathValue("ref"), UserId: string(query.Peek("user_id"))}
-	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq} {
+	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq, "case_id": &place.CaseId} {
 		var err error
 		if *to, err = strconv.ParseUint(string(query.Peek(name)), 10, 64); err != nil && query.Has(name) {
 			return nil, httpapi.ProblemOf(entity.ErrFieldInvalid.With(name, "must be a number"))

@@ -86,7 +86,7 @@ func (s *Service) ScannerLink(owner entity.Caller, ref string) string {
 
 func (s *Service) seal(l fileLink, place *pb.FilePlace) string {
 	l.Until = s.now().Add(fileLinkTTL).Unix()
-	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // Marshaling cannot fail.
+	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId, CaseId: place.CaseId}).MarshalVT() // Marshaling cannot fail.
 	text, _ := json.Marshal(l)
 	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }

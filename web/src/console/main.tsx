@@ -15,7 +15,6 @@ import { formatDuration, report, type Report } from './metrics.ts';
 import { Overview, span } from './overview.tsx';
 import { Overlays, confirmation } from './components.tsx';
 import { Configuration, Log } from './process.tsx';
-import { Report as OneReport, Reports } from './reports.tsx';
 import { Backups, Storage } from './storage.tsx';
 import { Tenant, Tenants } from './tenants.tsx';
 import { Inspections, User, Users } from './users.tsx';
@@ -32,7 +31,6 @@ interface NavItem {
 const places: NavItem[] = [
   { path: '', name: 'Overview', icon: 'activity' },
   { path: 'users', name: 'Users', icon: 'people', All: Users, One: User },
-  { path: 'reports', name: 'Reports', icon: 'shield', All: Reports, One: OneReport },
   { path: 'ages', name: 'Age reports', icon: 'flag', All: Ages },
   { path: 'conversations', name: 'Conversations', icon: 'chats', All: Conversations, One: Conversation },
   { path: 'live', name: 'Live events', icon: 'clock', All: Live },

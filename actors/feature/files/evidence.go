@@ -1,0 +1,100 @@
+package files
+
+import (
+	"fmt"
+	"slices"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/trust"
+)
+
+// A case obtains its reference to a blob through three tells:
+//
+//	case → the file's owner, or the appealed case → blob index → case
+//
+// Tells are ordered only per pair of entities. On this route, the index counts the new reference before either
+// the previous holder or the case can release theirs. The owner's file and quota do not change, so the owner
+// cannot tell that it was reported.
+
+// shareOwn waits for a pending scan, so that reviewers never receive a file that the scanner rejects.
+func shareOwn(tx *entity.Tx, req *pb.ShareOwnFileRequest) (*pb.ShareFileResponse, error) {
+	switch id, f, err := own(tx, req.Ref); {
+	case err != nil || f.Content == "": // The file was deleted or rejected before the report.
+	case awaitsScan(tx, f):
+		tx.TellAtAnonymous(fmt.Append(nil, id, req.CaseId), tx.Now().Add(rescanDelay(tx, f)), req)
+	default:
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata})
+	}
+	return &pb.ShareFileResponse{}, nil
+}
+
+func shareEvidence(tx *entity.Tx, req *pb.ShareEvidenceFileRequest) (*pb.ShareFileResponse, error) {
+	if f, _ := trust.Files.Get(tx, pb.EvidenceFileKey{Ref: req.Ref}); f.GetContent() != "" {
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.ShareBlobRequest{CaseId: req.CaseId, Ref: req.Ref, Content: f.Content, Metadata: f.Metadata})
+	} else {
+		trust.RequestFile(tx, req.CaseId, req.Ref)
+	}
+	return &pb.ShareFileResponse{}, nil
+}
+
+func shareBlob(tx *entity.Tx, req *pb.ShareBlobRequest) (*pb.ShareFileResponse, error) {
+	key := pb.IndexedBlobKey{Content: req.Content}
+	if row := contents.Edit(tx, key); row.Files > 0 {
+		row.Files++
+		resize(tx, 0, int64(row.Bytes))
+		contents.Put(tx, key, row)
+		tx.Tell(entity.Case(tx.Self().Tenant, req.CaseId), &pb.AttachEvidenceFileRequest{Ref: req.Ref, Content: req.Content, Metadata: req.Metadata})
+	}
+	return &pb.ShareFileResponse{}, nil
+}
+
+func attachEvidence(tx *entity.Tx, req *pb.AttachEvidenceFileRequest) (*pb.ShareFileResponse, error) {
+	key := pb.EvidenceFileKey{Ref: req.Ref}
+	if f := trust.Files.Edit(tx, key); f.Entries > 0 && f.Content == "" {
+		f.Content, f.Metadata = req.Content, req.Metadata
+		trust.Files.Put(tx, key, f)
+	} else { // The evidence was deleted in the meantime.
+		tx.Tell(blobIndexOf(tx, req.Content), &pb.ReleaseBlobRequest{Content: req.Content})
+	}
+	return &pb.ShareFileResponse{}, nil
+}
+
+func findEvidence(v *entity.View, req *pb.FindEvidenceFileRequest) (*pb.LocateFileResponse, error) {
+	entry, err := readableEvidence(v, req.Ref)
+	if err != nil {
+		return nil, err
+	}
+	f, _ := trust.Files.Get(v, pb.EvidenceFileKey{Ref: req.Ref})
+	if f.GetContent() == "" { // The owner still has the file, or knows why it is unavailable.
+		owner, id := parseRef(v, req.Ref)
+		return entity.Ask[*pb.LocateFileResponse](v, &pb.FindFileRequest{Owner: owner, Id: id})
+	}
+	index, err := entity.Ask[*pb.GetBlobResponse](v, &pb.GetBlobRequest{Shard: pb.BlobIndexShard(f.Content), Content: f.Content})
+	switch {
+	case err != nil:
+		return nil, err
+	case index.Object == "":
+		return nil, errFileDeleted
+	}
+	return &pb.LocateFileResponse{Object: index.Object, Metadata: f.Metadata, Name: entry.Evidence.Content.GetFile().GetName()}, nil
+}
+
+// readableEvidence returns an entry that contains the file, and that Cases.Get shows to the caller.
+func readableEvidence(v *entity.View, ref string) (*pb.CaseEntry, error) {
+	me := trust.Actor(v)
+	party := trust.IsParty(v, me)
+	c, reviewer, err := trust.RequireReviewer(v)
+	if err != nil && !party {
+		return nil, err
+	}
+	for _, entry := range trust.Entries.Scan(v, nil) {
+		readable := reviewer == trust.Staff || party && entry.Party == me ||
+			reviewer == trust.TribeModerator && c.State != pb.Case_CLOSED && !entry.StaffOnly
+		if readable && slices.Contains(conversation.Files(entry.Evidence.GetContent()), ref) {
+			return entry, nil
+		}
+	}
+	return nil, errFileNotFound
+}

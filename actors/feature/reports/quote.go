@@ -1,0 +1,207 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"kith/actors/conversation"
+	"kith/actors/entity"
+	"kith/actors/pb"
+	"kith/actors/trust"
+)
+
+// The functions in this file run on the conversation that contains the reported item.
+
+func quote(v *entity.View, req *pb.QuoteReportedRequest) (resp *pb.QuoteReportedResponse, err error) {
+	resp = &pb.QuoteReportedResponse{}
+	switch {
+	case req.Seq == 0:
+		resp.Report, err = quoteConversation(v, req.Link)
+	case conversation.HasPosts(v) || req.ItemId != 0:
+		resp.Report, err = quotePost(v, req)
+	default:
+		return quoteMessage(v, req)
+	}
+	if err == nil {
+		return resp, nil
+	}
+	if _, notReader := conversation.RequireReader(v); notReader != nil { // Do not reveal that the conversation exists.
+		return nil, notReader
+	}
+	return nil, err
+}
+
+// quoteConversation returns a report about the conversation itself, for which its owner is responsible.
+func quoteConversation(v *entity.View, link string) (*pb.FileReportRequest, error) {
+	info := conversation.Of(v)
+	if info == nil || info.DissolvedAt != 0 || !knowsConversation(v, link) {
+		return nil, conversation.ErrNotFound
+	}
+	subject := &pb.CaseSubject{ConversationId: v.Self().ID}
+	report := &pb.FileReportRequest{Subject: subject, About: conversation.Owner(v)}
+	switch info.Type {
+	case pb.Conversation_GROUP:
+		subject.Type = pb.CaseSubject_GROUP
+	case pb.Conversation_CHANNEL:
+		subject.Type = pb.CaseSubject_CHANNEL
+	case pb.Conversation_TRIBE:
+		subject.Type = pb.CaseSubject_TRIBE
+	case pb.Conversation_ROOM:
+		room, _ := conversation.Rooms.Get(v)
+		subject.Type, report.About = pb.CaseSubject_ROOM, room.OwnerId
+	case pb.Conversation_PAGE:
+		subject.Type, report.About = pb.CaseSubject_PAGE, info.PageOf
+		return report, nil
+	default:
+		return nil, entity.ErrFieldInvalid.With("seq", "or user_id is required in this type of conversation")
+	}
+	t := conversation.Tribes.Edit(v)
+	texts := description("", info.Name, info.Username, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement)
+	report.Evidence = []*pb.CaseEntry{{Author: report.About, Evidence: &pb.Evidence{Content: texts}}}
+	if photo := cmp.Or(t.Cover.GetMedia().GetRef(), info.Photo); photo != "" { // A separate entry, so that its uploader's erasure finds it.
+		uploader := conversation.Name(v, cmp.Or(t.CoverBy, info.PhotoBy))
+		report.Evidence = append(report.Evidence, &pb.CaseEntry{Author: uploader, Evidence: &pb.Evidence{Content: description(photo)}})
+	}
+	return report, nil
+}
+
+// knowsConversation reports whether the caller can see the conversation, or once could. A ban does not prevent
+// a report. The IDs of rooms and pages cannot be guessed, so knowing one is sufficient.
+func knowsConversation(v *entity.View, link string) bool {
+	info := conversation.Of(v)
+	switch info.Type {
+	case pb.Conversation_ROOM:
+		return conversation.Rooms.Has(v)
+	case pb.Conversation_PAGE:
+		return info.PageOf != ""
+	}
+	m, _ := conversation.Member(v, v.Caller().User)
+	return m != nil || conversation.IsPublic(v) || info.Visibility > pb.Conversation_HIDDEN ||
+		entity.AskOptional[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: v.Self().ID, Link: link}) != nil
+}
+
+// quotePost returns a report about a post or an album item.
+func quotePost(v *entity.View, req *pb.QuoteReportedRequest) (*pb.FileReportRequest, error) {
+	if req.ItemId != 0 {
+		key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
+		item, err := conversation.AlbumItem(v, key)
+		if err != nil {
+			return nil, err
+		}
+		return trust.AlbumItemReport(v, key, item), nil
+	}
+	event, post, err := conversation.Post(v, req.Seq)
+	if err != nil {
+		return nil, err
+	}
+	return messageReport(v, event, post), nil
+}
+
+// quoteMessage returns a report about a chat message or a comment.
+func quoteMessage(v *entity.View, req *pb.QuoteReportedRequest) (*pb.QuoteReportedResponse, error) {
+	me, scope, err := conversation.RequireReaderOrVisitor(v)
+	if err != nil {
+		return nil, err
+	}
+	event, message, err := conversation.MessageWithin(v, req.Seq, scope)
+	switch {
+	case err != nil:
+		return nil, err
+	case message.Revoked:
+		return nil, conversation.ErrRevoked.With(req.Seq)
+	}
+	report := messageReport(v, event, message)
+	if conversation.Of(v).Encrypted {
+		return quoteEncrypted(v, scope, report, req.EncryptedSeqs)
+	}
+	if req.IncludeEarlier {
+		report.Evidence = append(earlierMessages(v, scope, req.Seq), report.Evidence...)
+	}
+	if me.Expelled && conversation.ModeratesParentTribe(v, me.UserId) { // A case must not restore their access to the group's files.
+		report.TribeId = 0
+		for _, entry := range report.Evidence {
+			entry.StaffOnly = true
+		}
+	}
+	return &pb.QuoteReportedResponse{Report: report}, nil
+}
+
+func messageReport(v *entity.View, event *entity.Event, message *pb.MessageSent) *pb.FileReportRequest {
+	entry := messageEvidence(event, message)
+	report := &pb.FileReportRequest{About: event.By, ForStaff: entry.StaffOnly, Evidence: []*pb.CaseEntry{entry}}
+	report.Subject, report.TribeId = messageSubject(v, event.Seq)
+	report.Subject.EditedAt = message.EditedAt
+	switch {
+	case entity.IsAssistant(event.By):
+		report.About = ""
+	case !event.HasAuthor() && !message.System: // A channel does not record who wrote an unsigned post.
+		report.About = conversation.Owner(v)
+	}
+	return report
+}
+
+// messageSubject identifies the message at seq, and the tribe or page that it belongs to, if any.
+func messageSubject(v entity.Viewer, seq uint64) (subject *pb.CaseSubject, parent uint64) {
+	subject, parent = &pb.CaseSubject{Type: pb.CaseSubject_MESSAGE, ConversationId: v.Self().ID, Seq: seq}, conversation.Of(v).GetParentId()
+	switch {
+	case conversation.HasPosts(v):
+		subject.Type, parent = pb.CaseSubject_POST, v.Self().ID
+	case conversation.IsThread(v):
+		subject.Type = pb.CaseSubject_COMMENT
+	}
+	return subject, parent
+}
+
+// messageEvidence copies a message. A view-once image is only for staff, or else a tribe's moderator could keep
+// one by reporting it.
+func messageEvidence(event *entity.Event, message *pb.MessageSent) *pb.CaseEntry {
+	content := message.Content.CloneVT()
+	entry := &pb.CaseEntry{Author: event.By, Evidence: &pb.Evidence{Content: content, SentAt: event.At, Forwarded: message.Forwarded != nil}}
+	if image := content.GetImage(); image.GetOnce() {
+		image.Once, entry.StaffOnly = false, true
+	}
+	return entry
+}
+
+// earlierMessages copies those of the maxEarlier messages before seq that the caller can read, oldest first.
+func earlierMessages(v *entity.View, scope entity.ReadScope, seq uint64) []*pb.CaseEntry {
+	var seqs []uint64
+	v.MessagesBefore(seq, func(e *entity.Event) bool {
+		seqs = append(seqs, e.Seq)
+		return len(seqs) < maxEarlier
+	})
+	slices.Reverse(seqs)
+	entries := slices.DeleteFunc(copyMessages(v, scope, seqs), func(e *pb.CaseEntry) bool { return e.Evidence == nil })
+	for _, entry := range entries {
+		entry.Evidence.Context = true
+	}
+	return entries
+}
+
+// copyMessages returns an entry for each seq. It is empty if the message is deleted or hidden.
+func copyMessages(v *entity.View, scope entity.ReadScope, seqs []uint64) []*pb.CaseEntry {
+	return entity.Each(v, seqs, func(seq uint64) *pb.CaseEntry {
+		event, message, err := conversation.MessageWithin(v, seq, scope)
+		if err != nil || message.Content == nil {
+			return &pb.CaseEntry{}
+		}
+		return messageEvidence(event, message)
+	})
+}
+
+// quoteEncrypted adds the server's records of the messages that the reporter has decrypted.
+func quoteEncrypted(v *entity.View, scope entity.ReadScope, report *pb.FileReportRequest, seqs []uint64) (*pb.QuoteReportedResponse, error) {
+	if len(seqs) == 0 {
+		return nil, entity.ErrFieldRequired.With("decrypted")
+	}
+	records := copyMessages(v, scope, seqs)
+	if last := len(seqs) - 1; seqs[last] != report.Subject.Seq {
+		edit := records[last]
+		if edit.Author != report.About || !edit.Evidence.GetContent().GetEncrypted().GetQuiet() {
+			return nil, entity.ErrFieldInvalid.With("decrypted", "must end with the reported message or its last edit")
+		}
+		report.Subject.EditedAt = edit.Evidence.SentAt
+	}
+	return &pb.QuoteReportedResponse{Report: report, Encrypted: records}, nil
+}
