@@ -70,7 +70,7 @@ func (x FileMetadata_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FileMetadata_Kind.Descriptor instead.
 func (FileMetadata_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69, 0}
 }
 
 type OwnFile_State int32
@@ -122,7 +122,7 @@ func (x OwnFile_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OwnFile_State.Descriptor instead.
 func (OwnFile_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64, 0}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70, 0}
 }
 
 type BeginFileRequest struct {
@@ -570,7 +570,8 @@ func (*DeleteFileResponse) Descriptor() ([]byte, []int) {
 // A FilePlace identifies a file and the context that gives the caller access to it. Along with `ref`, set:
 //   - `conversation_id` and `seq` for a message attachment
 //   - `user_id` for a user's avatar, or an image in their friend verification questions
-//   - only `conversation_id` for a group's or channel's photo, a tribe's cover, or a file in a tribe's report
+//   - only `conversation_id` for a group's or channel's photo, or a tribe's cover
+//   - `case_id` for a file in a case's evidence
 //   - nothing else for the caller's own file or a sticker in a pack
 type FilePlace struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -578,6 +579,7 @@ type FilePlace struct {
 	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // When `user_id` is set, a group that both users belong to, as in People.Get.
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	UserId         string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	CaseId         uint64                 `protobuf:"varint,40,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -638,6 +640,13 @@ func (x *FilePlace) GetUserId() string {
 		return x.UserId
 	}
 	return ""
+}
+
+func (x *FilePlace) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
 }
 
 type LinkFileRequest struct {
@@ -2295,6 +2304,326 @@ func (x *CheckAttachmentResponse) GetPublished() bool {
 	return false
 }
 
+type FindEvidenceFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindEvidenceFileRequest) Reset() {
+	*x = FindEvidenceFileRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindEvidenceFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindEvidenceFileRequest) ProtoMessage() {}
+
+func (x *FindEvidenceFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindEvidenceFileRequest.ProtoReflect.Descriptor instead.
+func (*FindEvidenceFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *FindEvidenceFileRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *FindEvidenceFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type ShareOwnFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareOwnFileRequest) Reset() {
+	*x = ShareOwnFileRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareOwnFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareOwnFileRequest) ProtoMessage() {}
+
+func (x *ShareOwnFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareOwnFileRequest.ProtoReflect.Descriptor instead.
+func (*ShareOwnFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *ShareOwnFileRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *ShareOwnFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type ShareEvidenceFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareEvidenceFileRequest) Reset() {
+	*x = ShareEvidenceFileRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareEvidenceFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareEvidenceFileRequest) ProtoMessage() {}
+
+func (x *ShareEvidenceFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareEvidenceFileRequest.ProtoReflect.Descriptor instead.
+func (*ShareEvidenceFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *ShareEvidenceFileRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *ShareEvidenceFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+type ShareBlobRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaseId        uint64                 `protobuf:"varint,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	Ref           string                 `protobuf:"bytes,2,opt,name=ref,proto3" json:"ref,omitempty"`
+	Content       string                 `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
+	Metadata      *FileMetadata          `protobuf:"bytes,4,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareBlobRequest) Reset() {
+	*x = ShareBlobRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareBlobRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareBlobRequest) ProtoMessage() {}
+
+func (x *ShareBlobRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareBlobRequest.ProtoReflect.Descriptor instead.
+func (*ShareBlobRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *ShareBlobRequest) GetCaseId() uint64 {
+	if x != nil {
+		return x.CaseId
+	}
+	return 0
+}
+
+func (x *ShareBlobRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *ShareBlobRequest) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *ShareBlobRequest) GetMetadata() *FileMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type AttachEvidenceFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           string                 `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Metadata      *FileMetadata          `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttachEvidenceFileRequest) Reset() {
+	*x = AttachEvidenceFileRequest{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttachEvidenceFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttachEvidenceFileRequest) ProtoMessage() {}
+
+func (x *AttachEvidenceFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttachEvidenceFileRequest.ProtoReflect.Descriptor instead.
+func (*AttachEvidenceFileRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *AttachEvidenceFileRequest) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *AttachEvidenceFileRequest) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *AttachEvidenceFileRequest) GetMetadata() *FileMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type ShareFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareFileResponse) Reset() {
+	*x = ShareFileResponse{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareFileResponse) ProtoMessage() {}
+
+func (x *ShareFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareFileResponse.ProtoReflect.Descriptor instead.
+func (*ShareFileResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+}
+
 type ReserveFilesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []string               `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
@@ -2306,7 +2635,7 @@ type ReserveFilesRequest struct {
 
 func (x *ReserveFilesRequest) Reset() {
 	*x = ReserveFilesRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2318,7 +2647,7 @@ func (x *ReserveFilesRequest) String() string {
 func (*ReserveFilesRequest) ProtoMessage() {}
 
 func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[43]
+	mi := &file_actors_feature_files_files_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2331,7 +2660,7 @@ func (x *ReserveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesRequest.ProtoReflect.Descriptor instead.
 func (*ReserveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReserveFilesRequest) GetRefs() []string {
@@ -2363,7 +2692,7 @@ type ReserveFilesResponse struct {
 
 func (x *ReserveFilesResponse) Reset() {
 	*x = ReserveFilesResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2704,7 @@ func (x *ReserveFilesResponse) String() string {
 func (*ReserveFilesResponse) ProtoMessage() {}
 
 func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[44]
+	mi := &file_actors_feature_files_files_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2717,7 @@ func (x *ReserveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveFilesResponse.ProtoReflect.Descriptor instead.
 func (*ReserveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
 }
 
 type DetachPageRequest struct {
@@ -2401,7 +2730,7 @@ type DetachPageRequest struct {
 
 func (x *DetachPageRequest) Reset() {
 	*x = DetachPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2742,7 @@ func (x *DetachPageRequest) String() string {
 func (*DetachPageRequest) ProtoMessage() {}
 
 func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[45]
+	mi := &file_actors_feature_files_files_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2755,7 @@ func (x *DetachPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageRequest.ProtoReflect.Descriptor instead.
 func (*DetachPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DetachPageRequest) GetFrom() uint64 {
@@ -2451,7 +2780,7 @@ type DetachPageResponse struct {
 
 func (x *DetachPageResponse) Reset() {
 	*x = DetachPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2792,7 @@ func (x *DetachPageResponse) String() string {
 func (*DetachPageResponse) ProtoMessage() {}
 
 func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[46]
+	mi := &file_actors_feature_files_files_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2805,7 @@ func (x *DetachPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachPageResponse.ProtoReflect.Descriptor instead.
 func (*DetachPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
 }
 
 type ForgetFilesPageRequest struct {
@@ -2489,7 +2818,7 @@ type ForgetFilesPageRequest struct {
 
 func (x *ForgetFilesPageRequest) Reset() {
 	*x = ForgetFilesPageRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2830,7 @@ func (x *ForgetFilesPageRequest) String() string {
 func (*ForgetFilesPageRequest) ProtoMessage() {}
 
 func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[47]
+	mi := &file_actors_feature_files_files_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2843,7 @@ func (x *ForgetFilesPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageRequest.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ForgetFilesPageRequest) GetUser() uint64 {
@@ -2539,7 +2868,7 @@ type ForgetFilesPageResponse struct {
 
 func (x *ForgetFilesPageResponse) Reset() {
 	*x = ForgetFilesPageResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2880,7 @@ func (x *ForgetFilesPageResponse) String() string {
 func (*ForgetFilesPageResponse) ProtoMessage() {}
 
 func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[48]
+	mi := &file_actors_feature_files_files_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2893,7 @@ func (x *ForgetFilesPageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetFilesPageResponse.ProtoReflect.Descriptor instead.
 func (*ForgetFilesPageResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
 }
 
 type CloseOnceRequest struct {
@@ -2576,7 +2905,7 @@ type CloseOnceRequest struct {
 
 func (x *CloseOnceRequest) Reset() {
 	*x = CloseOnceRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2917,7 @@ func (x *CloseOnceRequest) String() string {
 func (*CloseOnceRequest) ProtoMessage() {}
 
 func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[49]
+	mi := &file_actors_feature_files_files_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2930,7 @@ func (x *CloseOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceRequest.ProtoReflect.Descriptor instead.
 func (*CloseOnceRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CloseOnceRequest) GetSeq() uint64 {
@@ -2619,7 +2948,7 @@ type CloseOnceResponse struct {
 
 func (x *CloseOnceResponse) Reset() {
 	*x = CloseOnceResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2960,7 @@ func (x *CloseOnceResponse) String() string {
 func (*CloseOnceResponse) ProtoMessage() {}
 
 func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[50]
+	mi := &file_actors_feature_files_files_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2973,7 @@ func (x *CloseOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseOnceResponse.ProtoReflect.Descriptor instead.
 func (*CloseOnceResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
 }
 
 type RetainBlobRequest struct {
@@ -2658,7 +2987,7 @@ type RetainBlobRequest struct {
 
 func (x *RetainBlobRequest) Reset() {
 	*x = RetainBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2999,7 @@ func (x *RetainBlobRequest) String() string {
 func (*RetainBlobRequest) ProtoMessage() {}
 
 func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[51]
+	mi := &file_actors_feature_files_files_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +3012,7 @@ func (x *RetainBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobRequest.ProtoReflect.Descriptor instead.
 func (*RetainBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{51}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RetainBlobRequest) GetContent() string {
@@ -2715,7 +3044,7 @@ type RetainBlobResponse struct {
 
 func (x *RetainBlobResponse) Reset() {
 	*x = RetainBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2727,7 +3056,7 @@ func (x *RetainBlobResponse) String() string {
 func (*RetainBlobResponse) ProtoMessage() {}
 
 func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[52]
+	mi := &file_actors_feature_files_files_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2740,7 +3069,7 @@ func (x *RetainBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainBlobResponse.ProtoReflect.Descriptor instead.
 func (*RetainBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
 }
 
 type ReleaseBlobRequest struct {
@@ -2753,7 +3082,7 @@ type ReleaseBlobRequest struct {
 
 func (x *ReleaseBlobRequest) Reset() {
 	*x = ReleaseBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +3094,7 @@ func (x *ReleaseBlobRequest) String() string {
 func (*ReleaseBlobRequest) ProtoMessage() {}
 
 func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[53]
+	mi := &file_actors_feature_files_files_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +3107,7 @@ func (x *ReleaseBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{53}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReleaseBlobRequest) GetContent() string {
@@ -2803,7 +3132,7 @@ type ReleaseBlobResponse struct {
 
 func (x *ReleaseBlobResponse) Reset() {
 	*x = ReleaseBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +3144,7 @@ func (x *ReleaseBlobResponse) String() string {
 func (*ReleaseBlobResponse) ProtoMessage() {}
 
 func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[54]
+	mi := &file_actors_feature_files_files_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +3157,7 @@ func (x *ReleaseBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseBlobResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{54}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
 }
 
 type GetBlobRequest struct {
@@ -2841,7 +3170,7 @@ type GetBlobRequest struct {
 
 func (x *GetBlobRequest) Reset() {
 	*x = GetBlobRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +3182,7 @@ func (x *GetBlobRequest) String() string {
 func (*GetBlobRequest) ProtoMessage() {}
 
 func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[55]
+	mi := &file_actors_feature_files_files_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +3195,7 @@ func (x *GetBlobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{55}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *GetBlobRequest) GetShard() string {
@@ -2893,7 +3222,7 @@ type GetBlobResponse struct {
 
 func (x *GetBlobResponse) Reset() {
 	*x = GetBlobResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3234,7 @@ func (x *GetBlobResponse) String() string {
 func (*GetBlobResponse) ProtoMessage() {}
 
 func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[56]
+	mi := &file_actors_feature_files_files_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3247,7 @@ func (x *GetBlobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobResponse.ProtoReflect.Descriptor instead.
 func (*GetBlobResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{56}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GetBlobResponse) GetObject() string {
@@ -2944,7 +3273,7 @@ type DiscardedRequest struct {
 
 func (x *DiscardedRequest) Reset() {
 	*x = DiscardedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3285,7 @@ func (x *DiscardedRequest) String() string {
 func (*DiscardedRequest) ProtoMessage() {}
 
 func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[57]
+	mi := &file_actors_feature_files_files_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3298,7 @@ func (x *DiscardedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedRequest.ProtoReflect.Descriptor instead.
 func (*DiscardedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{57}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DiscardedRequest) GetSeq() uint64 {
@@ -2988,7 +3317,7 @@ type DiscardedResponse struct {
 
 func (x *DiscardedResponse) Reset() {
 	*x = DiscardedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3329,7 @@ func (x *DiscardedResponse) String() string {
 func (*DiscardedResponse) ProtoMessage() {}
 
 func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[58]
+	mi := &file_actors_feature_files_files_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3342,7 @@ func (x *DiscardedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedResponse.ProtoReflect.Descriptor instead.
 func (*DiscardedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{58}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DiscardedResponse) GetObject() string {
@@ -3032,7 +3361,7 @@ type ObjectDeletedRequest struct {
 
 func (x *ObjectDeletedRequest) Reset() {
 	*x = ObjectDeletedRequest{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3044,7 +3373,7 @@ func (x *ObjectDeletedRequest) String() string {
 func (*ObjectDeletedRequest) ProtoMessage() {}
 
 func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[59]
+	mi := &file_actors_feature_files_files_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3057,7 +3386,7 @@ func (x *ObjectDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ObjectDeletedRequest) GetSeq() uint64 {
@@ -3075,7 +3404,7 @@ type ObjectDeletedResponse struct {
 
 func (x *ObjectDeletedResponse) Reset() {
 	*x = ObjectDeletedResponse{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3416,7 @@ func (x *ObjectDeletedResponse) String() string {
 func (*ObjectDeletedResponse) ProtoMessage() {}
 
 func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[60]
+	mi := &file_actors_feature_files_files_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3429,7 @@ func (x *ObjectDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ObjectDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
 }
 
 // FileQuarantined is sent to the uploader's devices when a file is held for scanning, and again on each
@@ -3114,7 +3443,7 @@ type FileQuarantined struct {
 
 func (x *FileQuarantined) Reset() {
 	*x = FileQuarantined{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3455,7 @@ func (x *FileQuarantined) String() string {
 func (*FileQuarantined) ProtoMessage() {}
 
 func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[61]
+	mi := &file_actors_feature_files_files_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3468,7 @@ func (x *FileQuarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileQuarantined.ProtoReflect.Descriptor instead.
 func (*FileQuarantined) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{61}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FileQuarantined) GetRef() string {
@@ -3159,7 +3488,7 @@ type ObjectDiscarded struct {
 
 func (x *ObjectDiscarded) Reset() {
 	*x = ObjectDiscarded{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3500,7 @@ func (x *ObjectDiscarded) String() string {
 func (*ObjectDiscarded) ProtoMessage() {}
 
 func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[62]
+	mi := &file_actors_feature_files_files_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3513,7 @@ func (x *ObjectDiscarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectDiscarded.ProtoReflect.Descriptor instead.
 func (*ObjectDiscarded) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{62}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ObjectDiscarded) GetObject() string {
@@ -3214,7 +3543,7 @@ type FileMetadata struct {
 
 func (x *FileMetadata) Reset() {
 	*x = FileMetadata{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3555,7 @@ func (x *FileMetadata) String() string {
 func (*FileMetadata) ProtoMessage() {}
 
 func (x *FileMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[63]
+	mi := &file_actors_feature_files_files_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3568,7 @@ func (x *FileMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileMetadata.ProtoReflect.Descriptor instead.
 func (*FileMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{63}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FileMetadata) GetKind() FileMetadata_Kind {
@@ -3337,7 +3666,7 @@ type OwnFile struct {
 
 func (x *OwnFile) Reset() {
 	*x = OwnFile{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3678,7 @@ func (x *OwnFile) String() string {
 func (*OwnFile) ProtoMessage() {}
 
 func (x *OwnFile) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[64]
+	mi := &file_actors_feature_files_files_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3691,7 @@ func (x *OwnFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFile.ProtoReflect.Descriptor instead.
 func (*OwnFile) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{64}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *OwnFile) GetState() OwnFile_State {
@@ -3475,7 +3804,7 @@ type FileSpace struct {
 
 func (x *FileSpace) Reset() {
 	*x = FileSpace{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3816,7 @@ func (x *FileSpace) String() string {
 func (*FileSpace) ProtoMessage() {}
 
 func (x *FileSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[65]
+	mi := &file_actors_feature_files_files_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3829,7 @@ func (x *FileSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSpace.ProtoReflect.Descriptor instead.
 func (*FileSpace) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{65}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FileSpace) GetBytes() uint64 {
@@ -3538,7 +3867,7 @@ type MessageFiles struct {
 
 func (x *MessageFiles) Reset() {
 	*x = MessageFiles{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3879,7 @@ func (x *MessageFiles) String() string {
 func (*MessageFiles) ProtoMessage() {}
 
 func (x *MessageFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[66]
+	mi := &file_actors_feature_files_files_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3892,7 @@ func (x *MessageFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFiles.ProtoReflect.Descriptor instead.
 func (*MessageFiles) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{66}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *MessageFiles) GetRefs() []string {
@@ -3605,7 +3934,7 @@ type OpenedOnce struct {
 
 func (x *OpenedOnce) Reset() {
 	*x = OpenedOnce{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3946,7 @@ func (x *OpenedOnce) String() string {
 func (*OpenedOnce) ProtoMessage() {}
 
 func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[67]
+	mi := &file_actors_feature_files_files_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3630,7 +3959,7 @@ func (x *OpenedOnce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenedOnce.ProtoReflect.Descriptor instead.
 func (*OpenedOnce) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{67}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *OpenedOnce) GetAt() int64 {
@@ -3656,7 +3985,7 @@ type FileSender struct {
 
 func (x *FileSender) Reset() {
 	*x = FileSender{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3997,7 @@ func (x *FileSender) String() string {
 func (*FileSender) ProtoMessage() {}
 
 func (x *FileSender) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[68]
+	mi := &file_actors_feature_files_files_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +4010,68 @@ func (x *FileSender) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSender.ProtoReflect.Descriptor instead.
 func (*FileSender) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{68}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{74}
+}
+
+// An EvidenceFile is a case's reference to the blob of a reported file.
+type EvidenceFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       uint32                 `protobuf:"varint,1,opt,name=entries,proto3" json:"entries,omitempty"` // The number of the case's entries that contain the file.
+	Content       string                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`  // See OwnFile. Empty until the blob index has counted the reference.
+	Metadata      *FileMetadata          `protobuf:"bytes,3,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EvidenceFile) Reset() {
+	*x = EvidenceFile{}
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EvidenceFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EvidenceFile) ProtoMessage() {}
+
+func (x *EvidenceFile) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_files_files_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EvidenceFile.ProtoReflect.Descriptor instead.
+func (*EvidenceFile) Descriptor() ([]byte, []int) {
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *EvidenceFile) GetEntries() uint32 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *EvidenceFile) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *EvidenceFile) GetMetadata() *FileMetadata {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
 }
 
 // An IndexedBlob maps a content hash to the object shared by all files with that content. It does not
@@ -3697,7 +4087,7 @@ type IndexedBlob struct {
 
 func (x *IndexedBlob) Reset() {
 	*x = IndexedBlob{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +4099,7 @@ func (x *IndexedBlob) String() string {
 func (*IndexedBlob) ProtoMessage() {}
 
 func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[69]
+	mi := &file_actors_feature_files_files_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +4112,7 @@ func (x *IndexedBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexedBlob.ProtoReflect.Descriptor instead.
 func (*IndexedBlob) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{69}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *IndexedBlob) GetObject() string {
@@ -3757,7 +4147,7 @@ type DiscardedObject struct {
 
 func (x *DiscardedObject) Reset() {
 	*x = DiscardedObject{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +4159,7 @@ func (x *DiscardedObject) String() string {
 func (*DiscardedObject) ProtoMessage() {}
 
 func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[70]
+	mi := &file_actors_feature_files_files_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +4172,7 @@ func (x *DiscardedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedObject.ProtoReflect.Descriptor instead.
 func (*DiscardedObject) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{70}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DiscardedObject) GetObject() string {
@@ -3803,7 +4193,7 @@ type BlobIndexSize struct {
 
 func (x *BlobIndexSize) Reset() {
 	*x = BlobIndexSize{}
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3815,7 +4205,7 @@ func (x *BlobIndexSize) String() string {
 func (*BlobIndexSize) ProtoMessage() {}
 
 func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_files_files_proto_msgTypes[71]
+	mi := &file_actors_feature_files_files_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3828,7 +4218,7 @@ func (x *BlobIndexSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobIndexSize.ProtoReflect.Descriptor instead.
 func (*BlobIndexSize) Descriptor() ([]byte, []int) {
-	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{71}
+	return file_actors_feature_files_files_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *BlobIndexSize) GetBytes() uint64 {
@@ -3883,12 +4273,13 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x03ref\x18\x02 \x01(\tB\x04\xb8\xb5\x18\x04R\x03ref\"\x14\n" +
-	"\x12DeleteFileResponse\"q\n" +
+	"\x12DeleteFileResponse\"\x8a\x01\n" +
 	"\tFilePlace\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12'\n" +
 	"\x0fconversation_id\x18\x02 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x17\n" +
-	"\auser_id\x18\x04 \x01(\tR\x06userId\"9\n" +
+	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x17\n" +
+	"\acase_id\x18( \x01(\x04R\x06caseId\"9\n" +
 	"\x0fLinkFileRequest\x12&\n" +
 	"\x04file\x18\x01 \x01(\v2\x12.kith.v1.FilePlaceR\x04file\"&\n" +
 	"\x10LinkFileResponse\x12\x12\n" +
@@ -3973,7 +4364,26 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x03ref\x18\x03 \x01(\tR\x03ref\"K\n" +
 	"\x17CheckAttachmentResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
-	"\tpublished\x18\x02 \x01(\bR\tpublished\"U\n" +
+	"\tpublished\x18\x02 \x01(\bR\tpublished\"D\n" +
+	"\x17FindEvidenceFileRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"@\n" +
+	"\x13ShareOwnFileRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"E\n" +
+	"\x18ShareEvidenceFileRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\"\x8a\x01\n" +
+	"\x10ShareBlobRequest\x12\x17\n" +
+	"\acase_id\x18\x01 \x01(\x04R\x06caseId\x12\x10\n" +
+	"\x03ref\x18\x02 \x01(\tR\x03ref\x12\x18\n" +
+	"\acontent\x18\x03 \x01(\tR\acontent\x121\n" +
+	"\bmetadata\x18\x04 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\"z\n" +
+	"\x19AttachEvidenceFileRequest\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x18\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata\"\x13\n" +
+	"\x11ShareFileResponse\"U\n" +
 	"\x13ReserveFilesRequest\x12\x12\n" +
 	"\x04refs\x18\x01 \x03(\tR\x04refs\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x14\n" +
@@ -4069,7 +4479,11 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device:^\x9a\xb5\x18Z\b\xa3\x02\x1a0to stop view-once photos from being opened again*\x19conversations/<id>/opened0\x01@\x01J\x02\x01\x02X\x02\"c\n" +
 	"\n" +
-	"FileSender:U\x9a\xb5\x18Q\b\xa4\x02\x1aCto find messages containing your files when your account is deleted0\x01@\x01J\x01\x03X\x01\"\x8c\x01\n" +
+	"FileSender:U\x9a\xb5\x18Q\b\xa4\x02\x1aCto find messages containing your files when your account is deleted0\x01@\x01J\x01\x03X\x01\"\xd2\x01\n" +
+	"\fEvidenceFile\x12\x18\n" +
+	"\aentries\x18\x01 \x01(\rR\aentries\x12\x18\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\x121\n" +
+	"\bmetadata\x18\x03 \x01(\v2\x15.kith.v1.FileMetadataR\bmetadata:[\x9a\xb5\x18W\b\xb0\a\x1aDto keep reported files as evidence, even if their owner deletes them0\x03@\x01J\x01\bR\x03refX\x01\"\x8c\x01\n" +
 	"\vIndexedBlob\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12\x14\n" +
@@ -4079,7 +4493,7 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\rBlobIndexSize\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xf6\x13\n" +
+	"file_bytes\x18\x02 \x01(\x04R\tfileBytes:4\x9a\xb5\x180\b\xa6\x02\x1a%to enforce a tenant’s storage limit0\x03@\x01X\x012\xc1\x17\n" +
 	"\x05Files\x12H\n" +
 	"\x05Begin\x12\x19.kith.v1.BeginFileRequest\x1a\x1a.kith.v1.BeginFileResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12J\n" +
 	"\x04List\x12\x19.kith.v1.ListFilesRequest\x1a\x1a.kith.v1.ListFilesResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12M\n" +
@@ -4105,7 +4519,12 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\x06Review\x12\x1b.kith.v1.ReviewFilesRequest\x1a\x1c.kith.v1.ReviewFilesResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12P\n" +
 	"\x06Locate\x12\x1a.kith.v1.LocateFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01\x12S\n" +
 	"\x04Find\x12\x18.kith.v1.FindFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x14\x8a\xb5\x18\r\b\x01\x12\x05owner(\x01@\x01\x90\x02\x01\x12t\n" +
-	"\x0fCheckAttachment\x12\x1f.kith.v1.CheckAttachmentRequest\x1a .kith.v1.CheckAttachmentResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12T\n" +
+	"\x0fCheckAttachment\x12\x1f.kith.v1.CheckAttachmentRequest\x1a .kith.v1.CheckAttachmentResponse\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12e\n" +
+	"\fFindEvidence\x12 .kith.v1.FindEvidenceFileRequest\x1a\x1b.kith.v1.LocateFileResponse\"\x16\x8a\xb5\x18\x0f\b\a\x12\acase_id(\x01@\x01\x90\x02\x01\x12R\n" +
+	"\bShareOwn\x12\x1c.kith.v1.ShareOwnFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12\\\n" +
+	"\rShareEvidence\x12!.kith.v1.ShareEvidenceFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12P\n" +
+	"\tShareBlob\x12\x19.kith.v1.ShareBlobRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12^\n" +
+	"\x0eAttachEvidence\x12\".kith.v1.AttachEvidenceFileRequest\x1a\x1a.kith.v1.ShareFileResponse\"\f\x8a\xb5\x18\b\b\a(\x010\x01@\x01\x12T\n" +
 	"\aReserve\x12\x1c.kith.v1.ReserveFilesRequest\x1a\x1d.kith.v1.ReserveFilesResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
 	"\n" +
 	"DetachPage\x12\x1a.kith.v1.DetachPageRequest\x1a\x1b.kith.v1.DetachPageResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12]\n" +
@@ -4117,7 +4536,8 @@ const file_actors_feature_files_files_proto_rawDesc = "" +
 	"\vReleaseBlob\x12\x1b.kith.v1.ReleaseBlobRequest\x1a\x1c.kith.v1.ReleaseBlobResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12R\n" +
 	"\aGetBlob\x12\x17.kith.v1.GetBlobRequest\x1a\x18.kith.v1.GetBlobResponse\"\x14\x8a\xb5\x18\r\b\x04\x12\x05shard(\x01@\x01\x90\x02\x01\x12Q\n" +
 	"\tDiscarded\x12\x19.kith.v1.DiscardedRequest\x1a\x1a.kith.v1.DiscardedResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
-	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
+	"\aDeleted\x12\x1d.kith.v1.ObjectDeletedRequest\x1a\x1e.kith.v1.ObjectDeletedResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01B\xb0\x02\xaa\xb6\x18\x9b\x02\n" +
+	"Dto keep reported files as evidence, even if their owner deletes them\x1a\x8e\x01чтобы хранить файлы из жалоб как доказательства, даже если владелец их удалит\"B将被举报的文件留作证据，即使所有者已将其删除Z\x0ekith/actors/pbb\x06proto3"
 
 var (
 	file_actors_feature_files_files_proto_rawDescOnce sync.Once
@@ -4132,164 +4552,184 @@ func file_actors_feature_files_files_proto_rawDescGZIP() []byte {
 }
 
 var file_actors_feature_files_files_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_actors_feature_files_files_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_actors_feature_files_files_proto_goTypes = []any{
-	(FileMetadata_Kind)(0),          // 0: kith.v1.FileMetadata.Kind
-	(OwnFile_State)(0),              // 1: kith.v1.OwnFile.State
-	(*BeginFileRequest)(nil),        // 2: kith.v1.BeginFileRequest
-	(*BeginFileResponse)(nil),       // 3: kith.v1.BeginFileResponse
-	(*ListFilesRequest)(nil),        // 4: kith.v1.ListFilesRequest
-	(*ListFilesResponse)(nil),       // 5: kith.v1.ListFilesResponse
-	(*FileItem)(nil),                // 6: kith.v1.FileItem
-	(*DeleteFileRequest)(nil),       // 7: kith.v1.DeleteFileRequest
-	(*DeleteFileResponse)(nil),      // 8: kith.v1.DeleteFileResponse
-	(*FilePlace)(nil),               // 9: kith.v1.FilePlace
-	(*LinkFileRequest)(nil),         // 10: kith.v1.LinkFileRequest
-	(*LinkFileResponse)(nil),        // 11: kith.v1.LinkFileResponse
-	(*SharedFilesRequest)(nil),      // 12: kith.v1.SharedFilesRequest
-	(*SharedFilesResponse)(nil),     // 13: kith.v1.SharedFilesResponse
-	(*OpenOnceRequest)(nil),         // 14: kith.v1.OpenOnceRequest
-	(*OpenOnceResponse)(nil),        // 15: kith.v1.OpenOnceResponse
-	(*OpenableRequest)(nil),         // 16: kith.v1.OpenableRequest
-	(*OpenableResponse)(nil),        // 17: kith.v1.OpenableResponse
-	(*UploadRequest)(nil),           // 18: kith.v1.UploadRequest
-	(*UploadResponse)(nil),          // 19: kith.v1.UploadResponse
-	(*FileProgressRequest)(nil),     // 20: kith.v1.FileProgressRequest
-	(*FileProgressResponse)(nil),    // 21: kith.v1.FileProgressResponse
-	(*FinishFileRequest)(nil),       // 22: kith.v1.FinishFileRequest
-	(*FinishFileResponse)(nil),      // 23: kith.v1.FinishFileResponse
-	(*UnscannedRequest)(nil),        // 24: kith.v1.UnscannedRequest
-	(*UnscannedResponse)(nil),       // 25: kith.v1.UnscannedResponse
-	(*RecordScanRequest)(nil),       // 26: kith.v1.RecordScanRequest
-	(*RecordScanResponse)(nil),      // 27: kith.v1.RecordScanResponse
-	(*RescanFileRequest)(nil),       // 28: kith.v1.RescanFileRequest
-	(*RescanFileResponse)(nil),      // 29: kith.v1.RescanFileResponse
-	(*DescribeFilesRequest)(nil),    // 30: kith.v1.DescribeFilesRequest
-	(*DescribeFilesResponse)(nil),   // 31: kith.v1.DescribeFilesResponse
-	(*UseFileRequest)(nil),          // 32: kith.v1.UseFileRequest
-	(*UseFileResponse)(nil),         // 33: kith.v1.UseFileResponse
-	(*FileCopiedRequest)(nil),       // 34: kith.v1.FileCopiedRequest
-	(*FileCopiedResponse)(nil),      // 35: kith.v1.FileCopiedResponse
-	(*ExpireFileRequest)(nil),       // 36: kith.v1.ExpireFileRequest
-	(*ExpireFileResponse)(nil),      // 37: kith.v1.ExpireFileResponse
-	(*ReviewFilesRequest)(nil),      // 38: kith.v1.ReviewFilesRequest
-	(*ReviewFilesResponse)(nil),     // 39: kith.v1.ReviewFilesResponse
-	(*LocateFileRequest)(nil),       // 40: kith.v1.LocateFileRequest
-	(*LocateFileResponse)(nil),      // 41: kith.v1.LocateFileResponse
-	(*FindFileRequest)(nil),         // 42: kith.v1.FindFileRequest
-	(*CheckAttachmentRequest)(nil),  // 43: kith.v1.CheckAttachmentRequest
-	(*CheckAttachmentResponse)(nil), // 44: kith.v1.CheckAttachmentResponse
-	(*ReserveFilesRequest)(nil),     // 45: kith.v1.ReserveFilesRequest
-	(*ReserveFilesResponse)(nil),    // 46: kith.v1.ReserveFilesResponse
-	(*DetachPageRequest)(nil),       // 47: kith.v1.DetachPageRequest
-	(*DetachPageResponse)(nil),      // 48: kith.v1.DetachPageResponse
-	(*ForgetFilesPageRequest)(nil),  // 49: kith.v1.ForgetFilesPageRequest
-	(*ForgetFilesPageResponse)(nil), // 50: kith.v1.ForgetFilesPageResponse
-	(*CloseOnceRequest)(nil),        // 51: kith.v1.CloseOnceRequest
-	(*CloseOnceResponse)(nil),       // 52: kith.v1.CloseOnceResponse
-	(*RetainBlobRequest)(nil),       // 53: kith.v1.RetainBlobRequest
-	(*RetainBlobResponse)(nil),      // 54: kith.v1.RetainBlobResponse
-	(*ReleaseBlobRequest)(nil),      // 55: kith.v1.ReleaseBlobRequest
-	(*ReleaseBlobResponse)(nil),     // 56: kith.v1.ReleaseBlobResponse
-	(*GetBlobRequest)(nil),          // 57: kith.v1.GetBlobRequest
-	(*GetBlobResponse)(nil),         // 58: kith.v1.GetBlobResponse
-	(*DiscardedRequest)(nil),        // 59: kith.v1.DiscardedRequest
-	(*DiscardedResponse)(nil),       // 60: kith.v1.DiscardedResponse
-	(*ObjectDeletedRequest)(nil),    // 61: kith.v1.ObjectDeletedRequest
-	(*ObjectDeletedResponse)(nil),   // 62: kith.v1.ObjectDeletedResponse
-	(*FileQuarantined)(nil),         // 63: kith.v1.FileQuarantined
-	(*ObjectDiscarded)(nil),         // 64: kith.v1.ObjectDiscarded
-	(*FileMetadata)(nil),            // 65: kith.v1.FileMetadata
-	(*OwnFile)(nil),                 // 66: kith.v1.OwnFile
-	(*FileSpace)(nil),               // 67: kith.v1.FileSpace
-	(*MessageFiles)(nil),            // 68: kith.v1.MessageFiles
-	(*OpenedOnce)(nil),              // 69: kith.v1.OpenedOnce
-	(*FileSender)(nil),              // 70: kith.v1.FileSender
-	(*IndexedBlob)(nil),             // 71: kith.v1.IndexedBlob
-	(*DiscardedObject)(nil),         // 72: kith.v1.DiscardedObject
-	(*BlobIndexSize)(nil),           // 73: kith.v1.BlobIndexSize
-	(*Event)(nil),                   // 74: kith.v1.Event
+	(FileMetadata_Kind)(0),            // 0: kith.v1.FileMetadata.Kind
+	(OwnFile_State)(0),                // 1: kith.v1.OwnFile.State
+	(*BeginFileRequest)(nil),          // 2: kith.v1.BeginFileRequest
+	(*BeginFileResponse)(nil),         // 3: kith.v1.BeginFileResponse
+	(*ListFilesRequest)(nil),          // 4: kith.v1.ListFilesRequest
+	(*ListFilesResponse)(nil),         // 5: kith.v1.ListFilesResponse
+	(*FileItem)(nil),                  // 6: kith.v1.FileItem
+	(*DeleteFileRequest)(nil),         // 7: kith.v1.DeleteFileRequest
+	(*DeleteFileResponse)(nil),        // 8: kith.v1.DeleteFileResponse
+	(*FilePlace)(nil),                 // 9: kith.v1.FilePlace
+	(*LinkFileRequest)(nil),           // 10: kith.v1.LinkFileRequest
+	(*LinkFileResponse)(nil),          // 11: kith.v1.LinkFileResponse
+	(*SharedFilesRequest)(nil),        // 12: kith.v1.SharedFilesRequest
+	(*SharedFilesResponse)(nil),       // 13: kith.v1.SharedFilesResponse
+	(*OpenOnceRequest)(nil),           // 14: kith.v1.OpenOnceRequest
+	(*OpenOnceResponse)(nil),          // 15: kith.v1.OpenOnceResponse
+	(*OpenableRequest)(nil),           // 16: kith.v1.OpenableRequest
+	(*OpenableResponse)(nil),          // 17: kith.v1.OpenableResponse
+	(*UploadRequest)(nil),             // 18: kith.v1.UploadRequest
+	(*UploadResponse)(nil),            // 19: kith.v1.UploadResponse
+	(*FileProgressRequest)(nil),       // 20: kith.v1.FileProgressRequest
+	(*FileProgressResponse)(nil),      // 21: kith.v1.FileProgressResponse
+	(*FinishFileRequest)(nil),         // 22: kith.v1.FinishFileRequest
+	(*FinishFileResponse)(nil),        // 23: kith.v1.FinishFileResponse
+	(*UnscannedRequest)(nil),          // 24: kith.v1.UnscannedRequest
+	(*UnscannedResponse)(nil),         // 25: kith.v1.UnscannedResponse
+	(*RecordScanRequest)(nil),         // 26: kith.v1.RecordScanRequest
+	(*RecordScanResponse)(nil),        // 27: kith.v1.RecordScanResponse
+	(*RescanFileRequest)(nil),         // 28: kith.v1.RescanFileRequest
+	(*RescanFileResponse)(nil),        // 29: kith.v1.RescanFileResponse
+	(*DescribeFilesRequest)(nil),      // 30: kith.v1.DescribeFilesRequest
+	(*DescribeFilesResponse)(nil),     // 31: kith.v1.DescribeFilesResponse
+	(*UseFileRequest)(nil),            // 32: kith.v1.UseFileRequest
+	(*UseFileResponse)(nil),           // 33: kith.v1.UseFileResponse
+	(*FileCopiedRequest)(nil),         // 34: kith.v1.FileCopiedRequest
+	(*FileCopiedResponse)(nil),        // 35: kith.v1.FileCopiedResponse
+	(*ExpireFileRequest)(nil),         // 36: kith.v1.ExpireFileRequest
+	(*ExpireFileResponse)(nil),        // 37: kith.v1.ExpireFileResponse
+	(*ReviewFilesRequest)(nil),        // 38: kith.v1.ReviewFilesRequest
+	(*ReviewFilesResponse)(nil),       // 39: kith.v1.ReviewFilesResponse
+	(*LocateFileRequest)(nil),         // 40: kith.v1.LocateFileRequest
+	(*LocateFileResponse)(nil),        // 41: kith.v1.LocateFileResponse
+	(*FindFileRequest)(nil),           // 42: kith.v1.FindFileRequest
+	(*CheckAttachmentRequest)(nil),    // 43: kith.v1.CheckAttachmentRequest
+	(*CheckAttachmentResponse)(nil),   // 44: kith.v1.CheckAttachmentResponse
+	(*FindEvidenceFileRequest)(nil),   // 45: kith.v1.FindEvidenceFileRequest
+	(*ShareOwnFileRequest)(nil),       // 46: kith.v1.ShareOwnFileRequest
+	(*ShareEvidenceFileRequest)(nil),  // 47: kith.v1.ShareEvidenceFileRequest
+	(*ShareBlobRequest)(nil),          // 48: kith.v1.ShareBlobRequest
+	(*AttachEvidenceFileRequest)(nil), // 49: kith.v1.AttachEvidenceFileRequest
+	(*ShareFileResponse)(nil),         // 50: kith.v1.ShareFileResponse
+	(*ReserveFilesRequest)(nil),       // 51: kith.v1.ReserveFilesRequest
+	(*ReserveFilesResponse)(nil),      // 52: kith.v1.ReserveFilesResponse
+	(*DetachPageRequest)(nil),         // 53: kith.v1.DetachPageRequest
+	(*DetachPageResponse)(nil),        // 54: kith.v1.DetachPageResponse
+	(*ForgetFilesPageRequest)(nil),    // 55: kith.v1.ForgetFilesPageRequest
+	(*ForgetFilesPageResponse)(nil),   // 56: kith.v1.ForgetFilesPageResponse
+	(*CloseOnceRequest)(nil),          // 57: kith.v1.CloseOnceRequest
+	(*CloseOnceResponse)(nil),         // 58: kith.v1.CloseOnceResponse
+	(*RetainBlobRequest)(nil),         // 59: kith.v1.RetainBlobRequest
+	(*RetainBlobResponse)(nil),        // 60: kith.v1.RetainBlobResponse
+	(*ReleaseBlobRequest)(nil),        // 61: kith.v1.ReleaseBlobRequest
+	(*ReleaseBlobResponse)(nil),       // 62: kith.v1.ReleaseBlobResponse
+	(*GetBlobRequest)(nil),            // 63: kith.v1.GetBlobRequest
+	(*GetBlobResponse)(nil),           // 64: kith.v1.GetBlobResponse
+	(*DiscardedRequest)(nil),          // 65: kith.v1.DiscardedRequest
+	(*DiscardedResponse)(nil),         // 66: kith.v1.DiscardedResponse
+	(*ObjectDeletedRequest)(nil),      // 67: kith.v1.ObjectDeletedRequest
+	(*ObjectDeletedResponse)(nil),     // 68: kith.v1.ObjectDeletedResponse
+	(*FileQuarantined)(nil),           // 69: kith.v1.FileQuarantined
+	(*ObjectDiscarded)(nil),           // 70: kith.v1.ObjectDiscarded
+	(*FileMetadata)(nil),              // 71: kith.v1.FileMetadata
+	(*OwnFile)(nil),                   // 72: kith.v1.OwnFile
+	(*FileSpace)(nil),                 // 73: kith.v1.FileSpace
+	(*MessageFiles)(nil),              // 74: kith.v1.MessageFiles
+	(*OpenedOnce)(nil),                // 75: kith.v1.OpenedOnce
+	(*FileSender)(nil),                // 76: kith.v1.FileSender
+	(*EvidenceFile)(nil),              // 77: kith.v1.EvidenceFile
+	(*IndexedBlob)(nil),               // 78: kith.v1.IndexedBlob
+	(*DiscardedObject)(nil),           // 79: kith.v1.DiscardedObject
+	(*BlobIndexSize)(nil),             // 80: kith.v1.BlobIndexSize
+	(*Event)(nil),                     // 81: kith.v1.Event
 }
 var file_actors_feature_files_files_proto_depIdxs = []int32{
 	6,  // 0: kith.v1.ListFilesResponse.files:type_name -> kith.v1.FileItem
 	1,  // 1: kith.v1.FileItem.state:type_name -> kith.v1.OwnFile.State
 	0,  // 2: kith.v1.FileItem.kind:type_name -> kith.v1.FileMetadata.Kind
 	9,  // 3: kith.v1.LinkFileRequest.file:type_name -> kith.v1.FilePlace
-	74, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
-	66, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
-	65, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	81, // 4: kith.v1.SharedFilesResponse.events:type_name -> kith.v1.Event
+	72, // 5: kith.v1.UploadResponse.file:type_name -> kith.v1.OwnFile
+	71, // 6: kith.v1.FinishFileRequest.metadata:type_name -> kith.v1.FileMetadata
 	6,  // 7: kith.v1.UnscannedResponse.file:type_name -> kith.v1.FileItem
-	66, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
+	72, // 8: kith.v1.DescribeFilesResponse.files:type_name -> kith.v1.OwnFile
 	9,  // 9: kith.v1.LocateFileRequest.file:type_name -> kith.v1.FilePlace
-	65, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
-	0,  // 11: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
-	1,  // 12: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
-	65, // 13: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
-	2,  // 14: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
-	4,  // 15: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
-	7,  // 16: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
-	10, // 17: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
-	12, // 18: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
-	14, // 19: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
-	16, // 20: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
-	18, // 21: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
-	20, // 22: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
-	22, // 23: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
-	24, // 24: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
-	26, // 25: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
-	28, // 26: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
-	30, // 27: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
-	32, // 28: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
-	34, // 29: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
-	36, // 30: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
-	38, // 31: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
-	40, // 32: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
-	42, // 33: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
-	43, // 34: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
-	45, // 35: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
-	47, // 36: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
-	49, // 37: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
-	51, // 38: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
-	53, // 39: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
-	55, // 40: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
-	57, // 41: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
-	59, // 42: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
-	61, // 43: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
-	3,  // 44: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
-	5,  // 45: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
-	8,  // 46: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
-	11, // 47: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
-	13, // 48: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
-	15, // 49: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
-	17, // 50: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
-	19, // 51: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
-	21, // 52: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
-	23, // 53: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
-	25, // 54: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
-	27, // 55: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
-	29, // 56: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
-	31, // 57: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
-	33, // 58: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
-	35, // 59: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
-	37, // 60: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
-	39, // 61: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
-	41, // 62: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
-	41, // 63: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
-	44, // 64: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
-	46, // 65: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
-	48, // 66: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
-	50, // 67: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
-	52, // 68: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
-	54, // 69: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
-	56, // 70: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
-	58, // 71: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
-	60, // 72: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
-	62, // 73: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
-	44, // [44:74] is the sub-list for method output_type
-	14, // [14:44] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	71, // 10: kith.v1.LocateFileResponse.metadata:type_name -> kith.v1.FileMetadata
+	71, // 11: kith.v1.ShareBlobRequest.metadata:type_name -> kith.v1.FileMetadata
+	71, // 12: kith.v1.AttachEvidenceFileRequest.metadata:type_name -> kith.v1.FileMetadata
+	0,  // 13: kith.v1.FileMetadata.kind:type_name -> kith.v1.FileMetadata.Kind
+	1,  // 14: kith.v1.OwnFile.state:type_name -> kith.v1.OwnFile.State
+	71, // 15: kith.v1.OwnFile.metadata:type_name -> kith.v1.FileMetadata
+	71, // 16: kith.v1.EvidenceFile.metadata:type_name -> kith.v1.FileMetadata
+	2,  // 17: kith.v1.Files.Begin:input_type -> kith.v1.BeginFileRequest
+	4,  // 18: kith.v1.Files.List:input_type -> kith.v1.ListFilesRequest
+	7,  // 19: kith.v1.Files.Delete:input_type -> kith.v1.DeleteFileRequest
+	10, // 20: kith.v1.Files.Link:input_type -> kith.v1.LinkFileRequest
+	12, // 21: kith.v1.Files.Shared:input_type -> kith.v1.SharedFilesRequest
+	14, // 22: kith.v1.Files.Open:input_type -> kith.v1.OpenOnceRequest
+	16, // 23: kith.v1.Files.Openable:input_type -> kith.v1.OpenableRequest
+	18, // 24: kith.v1.Files.Upload:input_type -> kith.v1.UploadRequest
+	20, // 25: kith.v1.Files.Progress:input_type -> kith.v1.FileProgressRequest
+	22, // 26: kith.v1.Files.Finish:input_type -> kith.v1.FinishFileRequest
+	24, // 27: kith.v1.Files.Unscanned:input_type -> kith.v1.UnscannedRequest
+	26, // 28: kith.v1.Files.RecordScan:input_type -> kith.v1.RecordScanRequest
+	28, // 29: kith.v1.Files.Rescan:input_type -> kith.v1.RescanFileRequest
+	30, // 30: kith.v1.Files.Describe:input_type -> kith.v1.DescribeFilesRequest
+	32, // 31: kith.v1.Files.Use:input_type -> kith.v1.UseFileRequest
+	34, // 32: kith.v1.Files.Copied:input_type -> kith.v1.FileCopiedRequest
+	36, // 33: kith.v1.Files.Expire:input_type -> kith.v1.ExpireFileRequest
+	38, // 34: kith.v1.Files.Review:input_type -> kith.v1.ReviewFilesRequest
+	40, // 35: kith.v1.Files.Locate:input_type -> kith.v1.LocateFileRequest
+	42, // 36: kith.v1.Files.Find:input_type -> kith.v1.FindFileRequest
+	43, // 37: kith.v1.Files.CheckAttachment:input_type -> kith.v1.CheckAttachmentRequest
+	45, // 38: kith.v1.Files.FindEvidence:input_type -> kith.v1.FindEvidenceFileRequest
+	46, // 39: kith.v1.Files.ShareOwn:input_type -> kith.v1.ShareOwnFileRequest
+	47, // 40: kith.v1.Files.ShareEvidence:input_type -> kith.v1.ShareEvidenceFileRequest
+	48, // 41: kith.v1.Files.ShareBlob:input_type -> kith.v1.ShareBlobRequest
+	49, // 42: kith.v1.Files.AttachEvidence:input_type -> kith.v1.AttachEvidenceFileRequest
+	51, // 43: kith.v1.Files.Reserve:input_type -> kith.v1.ReserveFilesRequest
+	53, // 44: kith.v1.Files.DetachPage:input_type -> kith.v1.DetachPageRequest
+	55, // 45: kith.v1.Files.ForgetPage:input_type -> kith.v1.ForgetFilesPageRequest
+	57, // 46: kith.v1.Files.CloseOnce:input_type -> kith.v1.CloseOnceRequest
+	59, // 47: kith.v1.Files.RetainBlob:input_type -> kith.v1.RetainBlobRequest
+	61, // 48: kith.v1.Files.ReleaseBlob:input_type -> kith.v1.ReleaseBlobRequest
+	63, // 49: kith.v1.Files.GetBlob:input_type -> kith.v1.GetBlobRequest
+	65, // 50: kith.v1.Files.Discarded:input_type -> kith.v1.DiscardedRequest
+	67, // 51: kith.v1.Files.Deleted:input_type -> kith.v1.ObjectDeletedRequest
+	3,  // 52: kith.v1.Files.Begin:output_type -> kith.v1.BeginFileResponse
+	5,  // 53: kith.v1.Files.List:output_type -> kith.v1.ListFilesResponse
+	8,  // 54: kith.v1.Files.Delete:output_type -> kith.v1.DeleteFileResponse
+	11, // 55: kith.v1.Files.Link:output_type -> kith.v1.LinkFileResponse
+	13, // 56: kith.v1.Files.Shared:output_type -> kith.v1.SharedFilesResponse
+	15, // 57: kith.v1.Files.Open:output_type -> kith.v1.OpenOnceResponse
+	17, // 58: kith.v1.Files.Openable:output_type -> kith.v1.OpenableResponse
+	19, // 59: kith.v1.Files.Upload:output_type -> kith.v1.UploadResponse
+	21, // 60: kith.v1.Files.Progress:output_type -> kith.v1.FileProgressResponse
+	23, // 61: kith.v1.Files.Finish:output_type -> kith.v1.FinishFileResponse
+	25, // 62: kith.v1.Files.Unscanned:output_type -> kith.v1.UnscannedResponse
+	27, // 63: kith.v1.Files.RecordScan:output_type -> kith.v1.RecordScanResponse
+	29, // 64: kith.v1.Files.Rescan:output_type -> kith.v1.RescanFileResponse
+	31, // 65: kith.v1.Files.Describe:output_type -> kith.v1.DescribeFilesResponse
+	33, // 66: kith.v1.Files.Use:output_type -> kith.v1.UseFileResponse
+	35, // 67: kith.v1.Files.Copied:output_type -> kith.v1.FileCopiedResponse
+	37, // 68: kith.v1.Files.Expire:output_type -> kith.v1.ExpireFileResponse
+	39, // 69: kith.v1.Files.Review:output_type -> kith.v1.ReviewFilesResponse
+	41, // 70: kith.v1.Files.Locate:output_type -> kith.v1.LocateFileResponse
+	41, // 71: kith.v1.Files.Find:output_type -> kith.v1.LocateFileResponse
+	44, // 72: kith.v1.Files.CheckAttachment:output_type -> kith.v1.CheckAttachmentResponse
+	41, // 73: kith.v1.Files.FindEvidence:output_type -> kith.v1.LocateFileResponse
+	50, // 74: kith.v1.Files.ShareOwn:output_type -> kith.v1.ShareFileResponse
+	50, // 75: kith.v1.Files.ShareEvidence:output_type -> kith.v1.ShareFileResponse
+	50, // 76: kith.v1.Files.ShareBlob:output_type -> kith.v1.ShareFileResponse
+	50, // 77: kith.v1.Files.AttachEvidence:output_type -> kith.v1.ShareFileResponse
+	52, // 78: kith.v1.Files.Reserve:output_type -> kith.v1.ReserveFilesResponse
+	54, // 79: kith.v1.Files.DetachPage:output_type -> kith.v1.DetachPageResponse
+	56, // 80: kith.v1.Files.ForgetPage:output_type -> kith.v1.ForgetFilesPageResponse
+	58, // 81: kith.v1.Files.CloseOnce:output_type -> kith.v1.CloseOnceResponse
+	60, // 82: kith.v1.Files.RetainBlob:output_type -> kith.v1.RetainBlobResponse
+	62, // 83: kith.v1.Files.ReleaseBlob:output_type -> kith.v1.ReleaseBlobResponse
+	64, // 84: kith.v1.Files.GetBlob:output_type -> kith.v1.GetBlobResponse
+	66, // 85: kith.v1.Files.Discarded:output_type -> kith.v1.DiscardedResponse
+	68, // 86: kith.v1.Files.Deleted:output_type -> kith.v1.ObjectDeletedResponse
+	52, // [52:87] is the sub-list for method output_type
+	17, // [17:52] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_actors_feature_files_files_proto_init() }
@@ -4305,7 +4745,7 @@ func file_actors_feature_files_files_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_files_files_proto_rawDesc), len(file_actors_feature_files_files_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   72,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

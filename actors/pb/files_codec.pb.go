@@ -375,6 +375,62 @@ func (m *CheckAttachmentResponse) CloneVT() *CheckAttachmentResponse {
 	return ProtoClone(m).(*CheckAttachmentResponse)
 }
 
+func (m *FindEvidenceFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *FindEvidenceFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *FindEvidenceFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *FindEvidenceFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *FindEvidenceFileRequest) CloneVT() *FindEvidenceFileRequest {
+	return ProtoClone(m).(*FindEvidenceFileRequest)
+}
+
+func (m *ShareOwnFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ShareOwnFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShareOwnFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShareOwnFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShareOwnFileRequest) CloneVT() *ShareOwnFileRequest {
+	return ProtoClone(m).(*ShareOwnFileRequest)
+}
+
+func (m *ShareEvidenceFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ShareEvidenceFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShareEvidenceFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShareEvidenceFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShareEvidenceFileRequest) CloneVT() *ShareEvidenceFileRequest {
+	return ProtoClone(m).(*ShareEvidenceFileRequest)
+}
+
+func (m *ShareBlobRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *ShareBlobRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShareBlobRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShareBlobRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *ShareBlobRequest) CloneVT() *ShareBlobRequest { return ProtoClone(m).(*ShareBlobRequest) }
+
+func (m *AttachEvidenceFileRequest) SizeVT() int                { return ProtoSize(m) }
+func (m *AttachEvidenceFileRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *AttachEvidenceFileRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *AttachEvidenceFileRequest) UnmarshalVT(b []byte) error { return ProtoMerge(m, b) }
+func (m *AttachEvidenceFileRequest) CloneVT() *AttachEvidenceFileRequest {
+	return ProtoClone(m).(*AttachEvidenceFileRequest)
+}
+
+func (m *ShareFileResponse) SizeVT() int                { return ProtoSize(m) }
+func (m *ShareFileResponse) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
+func (m *ShareFileResponse) MarshalToSizedBufferVT(b []byte) (int, error) {
+	return ProtoMarshalToEnd(m, b)
+}
+func (m *ShareFileResponse) UnmarshalVT(b []byte) error  { return ProtoMerge(m, b) }
+func (m *ShareFileResponse) CloneVT() *ShareFileResponse { return ProtoClone(m).(*ShareFileResponse) }
+
 func (m *ReserveFilesRequest) SizeVT() int                { return ProtoSize(m) }
 func (m *ReserveFilesRequest) MarshalVT() ([]byte, error) { return ProtoMarshal(m) }
 func (m *ReserveFilesRequest) MarshalToSizedBufferVT(b []byte) (int, error) {
@@ -590,6 +646,12 @@ func (m *FileSender) MarshalVT() ([]byte, error)                   { return Prot
 func (m *FileSender) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
 func (m *FileSender) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
 func (m *FileSender) CloneVT() *FileSender                         { return ProtoClone(m).(*FileSender) }
+
+func (m *EvidenceFile) SizeVT() int                                  { return ProtoSize(m) }
+func (m *EvidenceFile) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }
+func (m *EvidenceFile) MarshalToSizedBufferVT(b []byte) (int, error) { return ProtoMarshalToEnd(m, b) }
+func (m *EvidenceFile) UnmarshalVT(b []byte) error                   { return ProtoMerge(m, b) }
+func (m *EvidenceFile) CloneVT() *EvidenceFile                       { return ProtoClone(m).(*EvidenceFile) }
 
 func (m *IndexedBlob) SizeVT() int                                  { return ProtoSize(m) }
 func (m *IndexedBlob) MarshalVT() ([]byte, error)                   { return ProtoMarshal(m) }

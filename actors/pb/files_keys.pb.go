@@ -86,6 +86,25 @@ func (FileSenderKey) TakeFrom(b Key) (k FileSenderKey, rest Key) {
 	return k, b
 }
 
+// EvidenceFileKey is the key of a row of EvidenceFile.
+type EvidenceFileKey struct {
+	Ref string
+}
+
+// Row identifies the row type of this key. It always returns nil.
+func (EvidenceFileKey) Row() *EvidenceFile { return nil }
+
+// AppendTo appends the encoded key to b.
+func (k EvidenceFileKey) AppendTo(b Key) Key {
+	return b.Str(k.Ref)
+}
+
+// TakeFrom decodes a key from the start of b, and returns the remaining bytes.
+func (EvidenceFileKey) TakeFrom(b Key) (k EvidenceFileKey, rest Key) {
+	k.Ref, b = b.TakeStr()
+	return k, b
+}
+
 // IndexedBlobKey is the key of a row of IndexedBlob.
 type IndexedBlobKey struct {
 	Content string

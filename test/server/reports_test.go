@@ -14,7 +14,7 @@ func TestReports_ReportedUserCannotDestroyEvidence(t *testing.T) {
 	for _, c := range []struct{ method, request string }{
 		{"Tribes.Create", `"name":"Paddlers","visibility":"PUBLIC"`},
 		{"Groups.Create", `"name":"Crew","join_rule":"OPEN"`},
-		{"Channels.Create", `"name":"News","join_rule":"OPEN"`},
+		{"Channels.Create", `"name":"News","public":true`},
 		{"Directs.Open", `"user_id":"bob"`},
 	} {
 		t.Run(c.method, func(t *testing.T) {
