@@ -77,7 +77,7 @@ func knowsConversation(v *entity.View, link string) bool {
 		return info.PageOf != ""
 	}
 	m, _ := conversation.Member(v, v.Caller().User)
-	return m != nil || conversation.IsPublic(v) || info.Visibility > pb.Conversation_HIDDEN ||
+	return len(m.GetReadable()) > 0 || conversation.IsPublic(v) || info.Visibility > pb.Conversation_HIDDEN ||
 		entity.AskOptional[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: v.Self().ID, Link: link}) != nil
 }
 
