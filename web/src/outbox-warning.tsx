@@ -45,7 +45,7 @@ const kinds = Object.entries({
   forward: /^Messages\.Forward$/,
   messages: /^(Messages|Reactions|Pins|Polls|Timers)\./,
   privacy: /^(Privacy|Modes|Consents|Nearby|Live|Assistants)\./,
-  members: /^(Groups|Channels|Tribes|Rooms|Reports|Places)\./,
+  members: /^(Groups|Channels|Tribes|Rooms|Places)\./,
   people: /^(Friends|Contacts|Pages)\./,
   profile: /^Profiles\./,
   other: /./,

@@ -82,6 +82,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         'settings/storage',
         'settings/keys',
         'settings/terms',
+        'settings/help',
       ]) {
         await open(ann.page, place);
         const more = [...(await files(ann.page))].filter((file) => !loaded.has(file));

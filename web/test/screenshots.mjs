@@ -152,7 +152,7 @@ async function withTribes(ann, all) {
   await max.says(thread, 'That was me, and I had stopped for a seal.', { reply: { seq: rude } });
   await wang.says(thread, '洞里的光太美了！下次想带我妹妹一起去。');
   await elena.says(thread, 'Спасибо, что подождали меня у мыса. В следующий раз возьму весло полегче.');
-  await max.call('Reports.Send', { conversation_id, place_id: thread, seq: rude, reason: 'RULES', text: 'Rule 2' });
+  await max.call('Reports.Send', { conversation_id: thread, seq: rude, reason: 'RULES', text: 'Rule 2' });
   await ann.call('Favourites.Set', { conversation_id, seq, on: true, folder: 'Trips' });
   await priya.call('Messages.Send', {
     conversation_id: (await priya.call('Pages.Open', {})).conversation_id,
@@ -913,6 +913,9 @@ const screens = ({
       }).map(([name, part]) => [`tribes-${name}`, [`#/t/${tribe}/${part}`]]),
     ),
     ...Object.fromEntries(['activity', 'favourites', 'seen'].map((list) => [`tribes-${list}`, [`#/t/${list}`]])),
+    'tribes-case': [`#/t/${tribe}/reports`, (page) => page.locator('.case-queue a').first().click()],
+    'settings-help': ['#/settings/help'],
+    'settings-support': ['#/settings/help', (page) => page.locator('.help-row').first().click()],
     'tribes-events-wall': [`#/t/${events.tribe}`, (page) => page.locator('.posted .ticket').first().waitFor()],
     'tribes-events-list': [`#/t/${events.tribe}/events`],
     'tribes-events-mine': ['#/t/events'],

@@ -7,6 +7,9 @@ export const goTo = (page, hash) =>
     location.hash = to;
   }, hash);
 
+/** grantRoles gives a user staff roles, such as "moderator". */
+export const grantRoles = ({ server, id }, ...roles) => server.runCommand('staff', 'add', id, ...roles);
+
 export const caseView = (page) => page.getByRole('region', { name: 'Case', exact: true });
 export const queueRows = (page) => page.getByRole('list', { name: 'Open cases' }).getByRole('link');
 

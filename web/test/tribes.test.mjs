@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { sampleImage } from './samples.mjs';
+import { caseView, decide, queueRows, sendReport } from './staff-actions.mjs';
 import { browserTest } from './browser-test.mjs';
 import { until } from './fixture.mjs';
 
@@ -163,26 +164,24 @@ browserTest(
     await comment(ann, 'stay on the beach').waitFor();
     await fixture.screenshot(ann, 'tribes-comments');
     await chooses(cat, comment(cat, 'stay on the beach'), 'Report');
-    await sheet(cat).getByRole('radio', { name: 'Harassment' }).check();
-    await sheet(cat).getByRole('textbox').fill('This is the third time');
-    await fixture.screenshot(cat, 'tribes-report');
-    await button(cat, 'Report').click();
+    await sendReport(cat.page, 'Harassment', (form) => form.getByRole('textbox').fill('This is the third time'));
     await fits(cat);
 
     await ann.call('Groups.Restrict', { conversation_id, user_id: bob.id, denies: ['COMMENT'] });
     await bob.page.getByText('A moderator has restricted you, so you cannot comment').waitFor();
     await ann.page.getByRole('region', { name: 'This tribe' }).getByRole('link', { name: 'Reports 1' }).click();
-    const report = ann.page.getByRole('article', { name: 'Report about Bob' });
+    await queueRows(ann.page).click();
+    const report = caseView(ann.page);
     await report.getByText('This is the third time').waitFor();
     await fixture.screenshot(ann, 'tribes-reports');
-    await button(report, 'Ban author').click();
+    await button(report, 'Options for Bob').click();
+    await ann.page.getByRole('menuitem', { name: 'Ban' }).click();
     await sheet(ann)
       .getByRole('button', { name: /^(Remove|Ban)/ })
       .click();
     await bob.page.getByRole('heading', { name: 'This post isn’t available' }).waitFor();
-    await button(report, 'Remove content').click();
-    await sheet(ann).getByRole('textbox').fill('Rule 2: be kind');
-    await button(ann, 'Remove').click();
+    await decide(ann.page, 'Remove', 'Rule 2: be kind');
+    await ann.page.getByRole('link', { name: 'Back to tribe' }).click();
     await gone(comment(cat, 'stay on the beach'));
     await bob.page.getByRole('link', { name: 'Back to posts' }).click();
     await bob.page.getByText('You’ve been banned').waitFor();
@@ -194,10 +193,9 @@ browserTest(
     await visits(ann, 'Members');
     await button(ann, 'Options for Cat').click();
     await ann.page.getByRole('menuitem', { name: 'Report' }).click();
-    await sheet(ann).getByRole('radio', { name: 'Spam' }).check();
-    await button(ann, 'Report').click();
-    await until(['PERSON'], async () =>
-      (await ann.call('Reports.List', { conversation_id })).cases?.map((c) => c.about.kind),
+    await sendReport(ann.page, 'Spam');
+    await until(['USER'], async () =>
+      (await ann.call('Cases.List', { tribe_id: conversation_id })).cases?.map((c) => c.subject),
     );
     await visits(ann, 'Member history');
     await ann.page.getByText('Banned · Ann').waitFor();

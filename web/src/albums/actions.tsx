@@ -16,7 +16,8 @@ import { fetchAllPages } from '../store/resource.ts';
 import { enqueue, lastError } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';
-import { promptText, withoutToast, report } from '../tribes/actions.tsx';
+import { promptText, withoutToast } from '../tribes/actions.tsx';
+import { report } from '../cases/open.ts';
 import { toPost } from '../tribes/common.tsx';
 import { Audience, isValidAudience } from '../tribes/editor.tsx';
 import { slideOf, type Album } from './common.tsx';
@@ -220,7 +221,7 @@ function ItemActions({ album, of }: { album: Album; of: AlbumItemView }) {
           action('eye', strings.requestRemoval, () =>
             agree(strings.removalTitle, strings.removalHint, strings.removalButton, requestRemoval),
           )}
-      {of.by !== me.value && action('flag', t.report, () => report(which, Boolean(album.page_of)))}
+      {of.by !== me.value && action('flag', t.report, () => report(which, { author: of.by, inTribe: !album.page_of }))}
     </p>
   );
 }

@@ -3,14 +3,14 @@
 
 import type { ComponentChildren } from 'preact';
 import type { AlbumItem, Evidence } from '../api/types.gen.ts';
-import { itemsOf, linkOf } from '../files/content.ts';
+import { isEncryptedFile, itemsOf, linkOf, refOf } from '../files/content.ts';
 import { Document } from '../files/document.tsx';
 import { Tile } from '../files/tile.tsx';
 import { Voice } from '../files/voice.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
 import type { Message } from '../store/log.ts';
-import { extractText } from '../tribes/extract-text.ts';
 import { Lazy } from '../ui/lazy.tsx';
+import { extractText } from './extract-text.ts';
 
 interface Props {
   evidence: Evidence;
@@ -24,7 +24,7 @@ export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseI
   const message = { type: 'MessageSent', seq: 0, at: sent_at, by: author, body: { content }, caseId } as Message;
   const { texts, addresses } = extractText(content);
   const previews = [content.sticker, linkOf(content)].flatMap((part): AlbumItem[] =>
-    part?.media ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
+    part?.media && !isEncryptedFile(part.media.ref) ? [{ image: { media: part.media, width: 512, height: 512 } }] : [],
   );
   const slides = [...itemsOf(content), ...previews].map((item, index) => ({ message, index, item }));
   const view = (index: number) =>
@@ -32,7 +32,8 @@ export function EvidenceContent({ evidence: { content = {}, sent_at = 0 }, caseI
       m.viewSlides(0, slides[index]!, { all: async () => slides, below: () => null }),
     );
   const File = content.voice ? Voice : content.file && Document;
-  const attachments = (slides.length > 0 || File || content.shared_post) && (
+  const encrypted = isEncryptedFile(refOf(content)); // The reporter's decrypted copy is a separate entry.
+  const attachments = !encrypted && (slides.length > 0 || File || content.shared_post) && (
     <div class="evidence-files">
       {slides.map(({ item, index }) => (
         <Tile key={index} item={item} index={index} conversation={0} message={message} stop open={() => view(index)} />

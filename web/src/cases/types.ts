@@ -1,6 +1,6 @@
-// The props of the components that other features add to the case screens.
+// Types for the features that open or extend the case screens.
 
-import type { Case, CaseDecision, CaseEntry } from '../api/types.gen.ts';
+import type { Case, CaseDecision, CaseEntry, SendReportRequest } from '../api/types.gen.ts';
 
 export interface CasePanelProps {
   case: Case;
@@ -18,3 +18,24 @@ export interface OutcomeFieldsProps {
 export interface OutcomeDetailsProps {
   decision: CaseDecision;
 }
+
+/** ReportTarget identifies the reported item. See SendReportRequest. */
+export type ReportTarget = Pick<
+  SendReportRequest,
+  'conversation_id' | 'seq' | 'item_id' | 'user_id' | 'link' | 'room_message'
+>;
+
+export interface ReportOptions {
+  /** The user whom the reporter can also block. The default is the target's `user_id`. */
+  author?: string;
+  /** Whether a tribe's moderators receive the report. */
+  inTribe?: boolean;
+  /** Whether the reporter can include earlier messages. */
+  hasEarlier?: boolean;
+  /** For a message request, blocking and including earlier messages are on by default. */
+  isRequest?: boolean;
+}
+
+export type ReportSender = (
+  fields: Pick<SendReportRequest, 'request_id' | 'reason' | 'text' | 'include_earlier'>,
+) => Promise<unknown>;

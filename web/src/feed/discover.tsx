@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import type { DiscoverRequest } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
-import { isMinor } from '../people/report-age.tsx';
+import { isMinor } from '../people/minor.ts';
 import { toTribe } from '../route.ts';
 import { me } from '../store/state.ts';
 import { t } from '../i18n/all.ts';

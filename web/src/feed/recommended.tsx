@@ -7,7 +7,7 @@ import type { Recommendation as Item } from '../api/types.gen.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows, Switch } from '../ui/rows.tsx';
-import { isMinor } from '../people/report-age.tsx';
+import { isMinor } from '../people/minor.ts';
 import { toTribe } from '../route.ts';
 import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/all.ts';

@@ -7,7 +7,7 @@ import { formatBytes, t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { formatPlayTime, pauseOthers } from './common.tsx';
 import { Document, Name } from './document.tsx';
-import { download, isFinal, toFileError, type FileError } from './fetch.ts';
+import { attachmentPlace, download, isFinal, toFileError, type FileError } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { play } from './stream.ts';
 import { strings } from './strings.ts';
@@ -16,7 +16,7 @@ export const isAudioFile = (content: Content) => content.file?.media?.mime?.star
 
 export function AudioFile(props: AttachmentProps & { stop?: boolean }) {
   const { name, media } = props.content.file!;
-  const place = { ref: media!.ref, conversation_id: props.conversation, seq: props.message!.seq };
+  const place = attachmentPlace(media!.ref, props.conversation, props.message!);
   const audio = useRef<HTMLAudioElement>(null);
   const stopStreaming = useRef<() => void>(undefined);
   const error = useSignal<FileError | undefined>(undefined);

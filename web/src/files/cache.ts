@@ -19,7 +19,7 @@ export const maxBytes = { bytes: 48e6, entries: 600 };
 
 const entries = new Map<string, Entry>(); // Least recently used first.
 const keyOf = (p: FilePlace, size: Size) =>
-  `${p.ref} ${p.seq ? `${p.conversation_id} ${p.seq}` : (p.user_id ?? '')} ${size}`;
+  `${p.ref} ${p.seq ? `${p.conversation_id} ${p.seq}` : (p.case_id ?? p.user_id ?? '')} ${size}`;
 
 /**
  * find returns a cached file of at least the given size. A newly uploaded file is cached by ref alone, and

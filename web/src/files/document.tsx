@@ -8,7 +8,7 @@ import { Icon, type IconName } from '../ui/icons.tsx';
 import { lastError, uploading, type OutboxItem } from '../store/outbox.ts';
 import { me } from '../store/state.ts';
 import { formatBytes, t } from '../i18n/index.ts';
-import { download, isFinal, retryDelay, toFileError, type FileError } from './fetch.ts';
+import { attachmentPlace, download, isFinal, retryDelay, toFileError, type FileError } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { expiryOf, saveExpiry, loadExpiries } from './view-once.ts';
 import { uploadProgress, ProgressRing, errorIcons } from './common.tsx';
@@ -82,7 +82,7 @@ export function Document({
   const save = () => {
     if (saving.value) return;
     saving.value = true;
-    void download({ ref: file!.media!.ref, conversation_id: conversation, seq: message!.seq }, file!.name)
+    void download(attachmentPlace(file!.media!.ref, conversation, message!), file!.name)
       .then(() => undefined, toFileError)
       .then((why) => {
         trouble.value = why;

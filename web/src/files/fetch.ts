@@ -12,6 +12,13 @@ import { onEvent } from '../store/sync.ts';
 import { encryptedPrefix, isEncryptedFile, maxEncryptedBytes } from './content.ts';
 import { find, evict, cacheFile, type Entry, type Size } from './cache.ts';
 
+/** attachmentPlace locates a file of a message. `caseId` is set if the message is a case's evidence. */
+export const attachmentPlace = (
+  ref: string | undefined,
+  conversation_id: number,
+  { seq, caseId }: { seq: number; caseId?: number },
+): FilePlace => (caseId ? { ref, case_id: caseId } : { ref, conversation_id, seq });
+
 /** FileError is the reason that a file cannot be shown. */
 export type FileError = 'checking' | 'deleted' | 'refused' | 'failed' | 'unplayable' | 'foreign' | 'damaged';
 

@@ -9,7 +9,7 @@ import type { Message } from '../store/log.ts';
 import { lastError } from '../store/outbox.ts';
 import { t } from '../i18n/index.ts';
 import type { Size } from './cache.ts';
-import { isFinal, loadFile, toFileError, useFile } from './fetch.ts';
+import { attachmentPlace, isFinal, loadFile, toFileError, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { formatPlayTime, FileErrorLabel, useBlur, useOutboxUrl } from './common.tsx';
 import { isHosted, itemsOf } from './content.ts';
@@ -62,7 +62,7 @@ export function Tile({ item, index, grow, stop, label, open, conversation, messa
     return () => watch.disconnect();
   }, [ref]);
   const { url, trouble, again } = useFile(
-    ours && !far.value && !covered ? { ref, conversation_id: conversation, seq: message.seq } : undefined,
+    ours && !far.value && !covered ? attachmentPlace(ref, conversation, message) : undefined,
     size.value,
   );
   const src = useOutboxUrl(sending, ref) ?? url;

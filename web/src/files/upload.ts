@@ -5,7 +5,7 @@ import { effect } from '@preact/signals';
 import { Upload, type DetailedError } from 'tus-js-client';
 import { canRefreshToken, httpCall } from '../api/http.ts';
 import { call, connected, toApiError, ApiError } from '../api/socket.ts';
-import { session } from '../api/session.ts';
+import { randomId, session } from '../api/session.ts';
 import { engine } from '../encryption/state.ts';
 import { load } from '../store/persist.ts';
 import { flush, outbox, markFailed, replace, uploading, type PendingFile, type OutboxItem } from '../store/outbox.ts';
@@ -106,6 +106,13 @@ async function step(s: OutboxItem, i: number, blob: Blob, signal: AbortSignal, m
   const { content } = (s as OutboxItem<'Messages.Send'>).request;
   if (!content?.file && !mime.startsWith('video/') && !content?.image?.once) cacheFile({ ref }, '', blob); // Avoids downloading our own upload.
   change({ ...s, request: JSON.parse(JSON.stringify(s.request).replace(as, ref)) }, i, { as: ref, done: true });
+}
+
+/** uploadFile uploads a file without the outbox, and returns its ref. It does not retry. */
+export async function uploadFile(file: Blob, name: string): Promise<string> {
+  const { ref = '' } = await call('Files.Begin', { request_id: randomId(), name, mime: file.type, bytes: file.size });
+  await transfer(ref, file, new AbortController().signal, () => {});
+  return ref;
 }
 
 /** encryptedStep is like step, for an encrypted chat. The server learns only the size of the ciphertext. */

@@ -16,7 +16,16 @@ import { dialog, nameOf, person } from '../store/state.ts';
 import { onEvent } from '../store/sync.ts';
 import { formatDateTime, t } from '../i18n/index.ts';
 import { captionOf } from './content.ts';
-import { download, fetchFile, isFinal, toFileError, useFile, onFileGone, type FileError } from './fetch.ts';
+import {
+  attachmentPlace,
+  download,
+  fetchFile,
+  isFinal,
+  toFileError,
+  useFile,
+  onFileGone,
+  type FileError,
+} from './fetch.ts';
 import { VideoPlayer } from './video.tsx';
 import { saveExpiry } from './view-once.ts';
 import { FileErrorLabel, useObjectUrl, useBlur } from './common.tsx';
@@ -54,11 +63,8 @@ export const viewOnce = (conversation: number, message: Message) =>
     />
   ));
 
-const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace => ({
-  ref: (item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref,
-  conversation_id,
-  seq: message.seq,
-});
+const placeOf = (conversation_id: number, { message, item }: Slide, poster?: boolean): FilePlace =>
+  attachmentPlace((item.image ?? (poster ? item.video?.poster : item.video))?.media?.ref, conversation_id, message);
 
 /** fileName builds a download name from the message time, because recipients never get the original name. */
 function fileName({ message: { at }, index, item }: Slide): string {

@@ -7,7 +7,7 @@ import { Icon } from '../ui/icons.tsx';
 import { uploading } from '../store/outbox.ts';
 import { formatNumber, t } from '../i18n/index.ts';
 import { FileRow } from './document.tsx';
-import { download, isFinal, useFile } from './fetch.ts';
+import { attachmentPlace, download, isFinal, useFile } from './fetch.ts';
 import type { AttachmentProps } from './frame.tsx';
 import { pauseOthers, decodeBase64, formatPlayTime, ProgressRing, errorIcons } from './common.tsx';
 import { resampled } from './waveform.ts';
@@ -25,7 +25,7 @@ export function Voice({
   sending,
   stop,
 }: AttachmentProps & { stop?: boolean }) {
-  const place = message && { ref: voice.media?.ref, conversation_id: conversation, seq: message.seq };
+  const place = message && attachmentPlace(voice.media?.ref, conversation, message);
   const wanted = useSignal(false);
   const { url, trouble, again } = useFile(place, wanted.value ? '' : undefined);
   const { at, broken, seek } = usePlayer(url, wanted);

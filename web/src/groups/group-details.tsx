@@ -1,6 +1,7 @@
 // The details screen of a group or channel. It loads separately, because direct chats need none of its code.
 
 import { isEncrypted } from '../store/encrypted.ts';
+import { ReportRow } from '../cases/report-row.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { Rows } from '../ui/rows.tsx';
@@ -61,6 +62,7 @@ export function GroupDetails({ dialog: d }: { dialog: Dialog }) {
               quiet
             />
           )}
+          {d.info?.role !== 'OWNER' && <ReportRow conversation_id={conversation} />}
           <Leave dialog={d} />
         </Rows>
         <Lazy load={() => import('./member-tabs.tsx')} what="MemberTabs" props={{ dialog: d, group }} />

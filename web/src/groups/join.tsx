@@ -6,6 +6,7 @@ import { useEffect } from 'preact/hooks';
 import { call, connected, type ApiError } from '../api/socket.ts';
 import type { GetGroupResponse } from '../api/types.gen.ts';
 import { captionOf } from '../files/content.ts';
+import { report } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { fullPreviewText } from '../messages/preview.ts';
 import { openPerson } from '../profiles/open.tsx';
@@ -135,6 +136,10 @@ export function JoinScreen({ conversation: conversation_id, link }: { conversati
             <a class="button plain" href="#/">
               {t.backToChats}
             </a>
+            <button class="button plain little" onClick={() => report({ conversation_id, link })}>
+              <Icon name="flag" small />
+              {t.report}
+            </button>
           </GroupHeader>
         </div>
       ) : (

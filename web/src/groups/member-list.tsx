@@ -7,6 +7,7 @@ import type { Event, GetGroupResponse, GroupMember, Role } from '../api/types.ge
 import { assistants } from '../assistant/catalog.ts';
 import { rovingTabIndex } from '../ui/keyboard.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { report } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm, openSheet } from '../ui/sheet.tsx';
@@ -246,15 +247,14 @@ function MemberRow(shown: MemberRowProps) {
   );
 }
 
-/** reporting returns the Report menu item. Members can be reported only in tribes. */
+/** reporting returns the menu item that reports a member to their tribe's moderators. */
 const reporting = ({ group, member: { user_id } }: MemberRowProps): MenuItem[] =>
   group?.type === 'TRIBE' && user_id !== me.value
     ? [
         {
           icon: 'flag',
           name: t.report,
-          act: async () =>
-            (await import('../tribes/actions.tsx')).report({ conversation_id: group.conversation_id!, user_id }),
+          act: () => report({ conversation_id: group.conversation_id!, user_id }, { inTribe: true }),
         },
       ]
     : [];

@@ -8,7 +8,7 @@ import { Icon } from '../ui/icons.tsx';
 import { RowLabel, Rows, Switch } from '../ui/rows.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { encountersPurpose, nearbyEnabled, purpose as nearby } from '../nearby/state.ts';
-import { isMinor } from '../people/report-age.tsx';
+import { isMinor } from '../people/minor.ts';
 import { fetchAllPages, userResource, type Action } from '../store/resource.ts';
 import { formatDateTime } from '../i18n/all.ts';
 import { strings } from './strings.ts';

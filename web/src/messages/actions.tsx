@@ -9,6 +9,7 @@ import { log, me, nameOf, person } from '../store/state.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { captionOf } from '../files/content.ts';
 import { isSecret } from '../encryption/state.ts';
+import { reportMessage } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { closeMenu, openMenu, type MenuItem } from '../ui/menu.tsx';
 import { confirm } from '../ui/sheet.tsx';
@@ -123,15 +124,10 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
         act: async () => (await import('../groups/moderation.tsx')).askBan(conversation, message.by!),
       },
     !mine &&
-      d.info?.parent_id && {
+      (message.by || d.info?.role !== 'OWNER') && {
         icon: 'flag',
         name: t.report,
-        act: async () =>
-          (await import('../tribes/actions.tsx')).report({
-            conversation_id: d.info!.parent_id!,
-            place_id: conversation,
-            seq,
-          }),
+        act: () => reportMessage(d, message),
       },
     !isSecret(conversation) && {
       icon: 'bin',
@@ -152,7 +148,7 @@ export function messageMenu(event: Event, d: Dialog, message: Message) {
     },
   ].map((i) => i || undefined) as (MenuItem | undefined)[];
   if (d.visitor) {
-    const allowed = items.filter((i) => i && (i.icon === 'copy' || i.icon === 'people'));
+    const allowed = items.filter((i) => i && ['copy', 'people', 'flag'].includes(i.icon));
     return allowed.length ? openMenu(event, t.messageMenu, allowed) : undefined;
   }
   openMenu(

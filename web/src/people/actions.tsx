@@ -15,7 +15,8 @@ import { enqueue } from '../store/outbox.ts';
 import { updateDialog, updatePeople, nameOf, person } from '../store/state.ts';
 import { scheduleSync } from '../store/sync.ts';
 import { t } from '../i18n/all.ts';
-import { ReportUnderage } from './report-age.tsx';
+import { ReportRow } from '../cases/report-row.tsx';
+import { sharedChatWith } from '../profiles/presence.ts';
 import { FollowButton } from './follow-button.tsx';
 import { Friendship } from './friendship.tsx';
 import { strings } from './strings.ts';
@@ -47,7 +48,7 @@ export function PersonActions({ id }: { id: string }) {
           {contact_name ? strings.rename : strings.saveContact}
         </button>
       </li>
-      <ReportUnderage id={id} />
+      <ReportRow user_id={id} conversation_id={sharedChatWith(id)} />
       <li>
         <button class={blocked ? 'wide' : 'bad'} onClick={() => (blocked ? unblock(id) : confirmBlock(id))}>
           <Icon name="block" />
@@ -89,13 +90,14 @@ export function confirmBlock(id: string) {
     `${strings.blockMeans} ${directWith(id)?.side === 'ASKED' ? strings.requestGoes : strings.chatStays}`,
     t.block,
     () => {
-      turn(id, true);
+      block(id);
       if (leaves.value)
         for (const conversation_id of groups.value) void enqueue('Groups.Leave', { conversation_id }).catch(() => {}); // The outbox reports the error.
     },
     <Leaving />,
   );
 }
+export const block = (id: string) => turn(id, true);
 export const unblock = (id: string) => turn(id, false);
 
 function turn(user_id: string, blocked: boolean) {

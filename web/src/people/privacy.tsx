@@ -11,7 +11,7 @@ import { nearbyEnabled } from '../nearby/state.ts';
 import { formatNumber } from '../i18n/all.ts';
 import { language } from '../i18n/index.ts';
 import { purposes } from '../translate/state.ts';
-import { isMinor } from './report-age.tsx';
+import { isMinor } from './minor.ts';
 import { FriendPolicySheet } from './friend-policy.tsx';
 import { blocked, BlockedUsers } from './blocked.tsx';
 import { friendPolicy, friendPolicyOf } from './friends.ts';

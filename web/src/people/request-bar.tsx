@@ -1,12 +1,14 @@
 // The bar at the bottom of a direct chat that is a message request, or whose peer the user has blocked.
 
+import { report, reportMessage } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { confirm } from '../ui/sheet.tsx';
 import { focusLog } from '../messages/actions.tsx';
 import { navigate } from '../route.ts';
 import type { Dialog } from '../store/dialog.ts';
+import { messagesOf } from '../store/log.ts';
 import { enqueue } from '../store/outbox.ts';
-import { updateDialog, nameOf, person } from '../store/state.ts';
+import { updateDialog, log, nameOf, person } from '../store/state.ts';
 import { dropConversation, scheduleSync } from '../store/sync.ts';
 import { confirmBlock, unblock } from './actions.tsx';
 import { t } from '../i18n/all.ts';
@@ -54,6 +56,9 @@ export function RequestBar({ dialog: d }: { dialog: Dialog }) {
         <button class="button bad" onClick={() => confirmBlock(peer)}>
           {t.block}
         </button>
+        <button class="button bad" onClick={() => reportRequest(d)}>
+          {t.report}
+        </button>
       </span>
     </div>
   );
@@ -70,6 +75,13 @@ export function SentRequestNotice({ left }: { left: number }) {
       </p>
     </div>
   );
+}
+
+/** reportRequest reports the sender's latest message, or their profile if they have deleted their messages. */
+function reportRequest(d: Dialog) {
+  const last = messagesOf(log(d.conversation_id!).value).findLast((m) => m.by === d.peer && m.body.content);
+  if (last) reportMessage(d, last);
+  else report({ user_id: d.peer });
 }
 
 function accept(d: Dialog) {

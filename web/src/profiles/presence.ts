@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { watchPerson, connected } from '../api/socket.ts';
 import type { PersonPresence } from '../api/types.gen.ts';
 import { isSecret } from '../encryption/state.ts';
-import { chats, person, setWatchedPerson, unwatchPerson } from '../store/state.ts';
+import { chats, dialog, person, setWatchedPerson, unwatchPerson } from '../store/state.ts';
 import { onEvent, fetchProfiles } from '../store/sync.ts';
 import { formatShortTime, t } from '../i18n/index.ts';
 
@@ -45,6 +45,12 @@ export function subscribePresence(via: number | undefined, users: readonly strin
     leave();
     forget(id);
   }
+}
+
+/** sharedChatWith returns the chat through which the user sees another user's card, unless it is a tribe. */
+export function sharedChatWith(id: string) {
+  const via = followed.get(id)?.via;
+  return via && dialog(via)?.info?.type !== 'TRIBE' ? via : undefined;
 }
 
 function forget(id: string) {

@@ -14,6 +14,7 @@ import { empty, mergeLatest, messagesOf } from '../store/log.ts';
 import { log, visiting } from '../store/state.ts';
 import { pageSize } from '../store/sync.ts';
 import { ChatAvatar } from '../ui/avatar.tsx';
+import { ReportRow } from '../cases/report-row.tsx';
 import { Icon } from '../ui/icons.tsx';
 import { openSheet, Sheet } from '../ui/sheet.tsx';
 import { t } from '../i18n/all.ts';
@@ -49,6 +50,7 @@ export function PublicChat({ group, recheck, children }: Props) {
         <GroupHeader dialog={d} says={group.announcement} />
         <ul class="rows">
           <PublicLink group={group} />
+          <ReportRow conversation_id={conversation} />
         </ul>
       </div>
     </Sheet>

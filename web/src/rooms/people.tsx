@@ -3,9 +3,11 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { RoomStatus } from '../api/types.gen.ts';
+import type { Content, RoomStatus } from '../api/types.gen.ts';
 import { Copy, linkTo } from '../groups/link.tsx';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { report } from '../cases/open.ts';
+import { ReportRow } from '../cases/report-row.tsx';
 import { Icon, type IconName } from '../ui/icons.tsx';
 import { openMenu } from '../ui/menu.tsx';
 import { Switch } from '../ui/rows.tsx';
@@ -58,9 +60,15 @@ function actsOn(visit: RoomSession, { user_id = '', kind, offered }: RoomStatus)
   ];
 }
 
-export const personMenu = (e: Event, visit: RoomSession, who: RoomStatus) =>
+/** messageMenu opens the actions for a message and its author. */
+export const messageMenu = (e: Event, visit: RoomSession, who: RoomStatus, room_message?: Content) =>
   openMenu(e, nameOf(person(who.user_id!)), [
     { icon: 'people', name: strings.profile, act: () => void openPerson(who.user_id!) },
+    {
+      icon: 'flag',
+      name: t.report,
+      act: () => report({ conversation_id: visit.conversation_id, user_id: who.user_id, room_message }),
+    },
     ...actsOn(visit, who),
   ]);
 
@@ -217,6 +225,7 @@ export function Settings({ visit }: { visit: RoomSession }) {
               set={(muted_all) => void enqueue('Rooms.Change', { conversation_id, muted_all })}
             />
           )}
+          {status !== 'OWNER' && <ReportRow conversation_id={conversation_id} />}
         </ul>
         {isRoomAdmin(visit) && (
           <>

@@ -16,7 +16,7 @@ import { me, nameOf, person } from '../store/state.ts';
 import { toDeviceDelay, serverNow } from '../store/time.ts';
 import { formatTime, formatDateTime, formatNumber, sameDay, t } from '../i18n/all.ts';
 import { enterRoom, isRoomAdmin, newRoomSession, type Line, type RoomSession } from './session.ts';
-import { personMenu, Settings, ParticipantsSheet } from './people.tsx';
+import { messageMenu, Settings, ParticipantsSheet } from './people.tsx';
 import './rooms.css';
 import { strings } from './strings.ts';
 
@@ -204,6 +204,8 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
   if (!said) return <p class="day">{strings.gap}</p>;
   const { user_id: id = '', role, content } = said;
   const mine = id === me.value;
+  const openMenu = (e: Event) =>
+    messageMenu(e, visit, { user_id: id, kind: role === 'ADMIN' || role === 'OWNER' ? role : undefined }, content);
   return (
     <div class={`turn${mine ? ' mine' : ''}`}>
       {!mine && id && (
@@ -212,16 +214,11 @@ function MessageLine({ line: { at, said }, visit }: { line: Line; visit: RoomSes
         </span>
       )}
       <div class="says">
-        <div class="bubble" dir="auto" style={{ '--h': hue(id) }}>
+        {/* biome-ignore lint/a11y/noStaticElementInteractions: the author button opens the same menu */}
+        <div class="bubble" dir="auto" style={{ '--h': hue(id) }} onContextMenu={!mine && id ? openMenu : undefined}>
           {!mine &&
             (id ? (
-              <button
-                class="by"
-                aria-haspopup="menu"
-                onClick={(e) =>
-                  personMenu(e, visit, { user_id: id, kind: role === 'ADMIN' || role === 'OWNER' ? role : undefined })
-                }
-              >
+              <button class="by" aria-haspopup="menu" onClick={openMenu}>
                 <span class="cut">{nameOf(person(id))}</span>
                 {(role === 'ADMIN' || role === 'OWNER') && <span class="chip on">{strings.kinds[role]}</span>}
               </button>

@@ -7,6 +7,7 @@ import { CaseBubble } from '../cases/bubble.tsx';
 import { EvidenceContent } from '../cases/evidence.tsx';
 import { joinLabels, label } from '../cases/labels.ts';
 import { strings as common } from '../cases/strings.ts';
+import { t } from '../i18n/index.ts';
 import { Icon } from '../ui/icons.tsx';
 import { useShortcuts } from './keys.tsx';
 import { actorName } from './labels.tsx';
@@ -26,9 +27,8 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
       <span class="small soft">{strings.revealHint}</span>
     </button>
   );
-  const copies = entries
-    .filter((e) => e.evidence)
-    .sort((a, b) => (a.evidence!.sent_at ?? a.at!) - (b.evidence!.sent_at ?? b.at!));
+  const isContext = (e: CaseEntry) => Number(Boolean(e.evidence!.context));
+  const copies = entries.filter((e) => e.evidence).sort((a, b) => isContext(b) - isContext(a));
   return (
     <>
       {copies.length > 0 && <h3 class="day">{strings.evidence}</h3>}
@@ -36,7 +36,11 @@ export function CaseHistory({ case: c, entries }: LoadedCase) {
         <CaseBubble
           key={seq}
           variant={evidence.context ? 'outlined' : 'reported'}
-          title={joinLabels(actorName(author), evidence.context ? strings.context : strings.reported)}
+          title={joinLabels(
+            actorName(author),
+            evidence.context ? strings.context : strings.reported,
+            evidence.forwarded && t.forwarded,
+          )}
           at={evidence.sent_at}
         >
           {evidence.unverified && (

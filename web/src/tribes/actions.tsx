@@ -1,11 +1,11 @@
 // Menus and dialogs for posts and comments.
 
 import { useSignal } from '@preact/signals';
-import type { CaseReportReason, CommentItem, PostItem, SendReportRequest } from '../api/types.gen.ts';
+import type { CommentItem, PostItem } from '../api/types.gen.ts';
 import { takesCaption } from '../files/content.ts';
 import { openRemind } from '../catchup/entry.ts';
 import { openMenu, type MenuItem, type menuPosition } from '../ui/menu.tsx';
-import { Radio } from '../ui/rows.tsx';
+import { report } from '../cases/open.ts';
 import { closeSheet, confirm, openSheet, Sheet } from '../ui/sheet.tsx';
 import { meetupOf } from '../messages/preview.ts';
 import { stillEditable } from '../messages/limits.ts';
@@ -149,7 +149,7 @@ export function commentMenu(
     { icon: 'bell', name: t.remindMe, act: () => void openRemind(thread, c.seq!, textOf(c.content).text, c.at) },
     copying(c),
     translate({ under: item.conversation_id!, thread, item: c }),
-    ...against(item, c, rights, { place_id: thread, seq: c.seq }),
+    ...against(item, c, rights, { thread, seq: c.seq }),
     (mine || deletes) && {
       icon: 'bin',
       name: t.delete,
@@ -188,19 +188,31 @@ function copying({ content }: PostItem | CommentItem): MenuItem | false {
 
 /**
  * against returns the report, block and moderation menu items for another user's post or comment. Pages
- * have no moderators, so their reports go to the operator.
+ * have no moderators, so their reports go to staff.
  */
 function against(
   { conversation_id = 0, page_of }: PostItem,
   { by }: { by?: string },
   rights: Rights,
-  what: Pick<SendReportRequest, 'place_id' | 'seq'>,
+  { thread, seq }: { thread?: number; seq?: number },
 ): (MenuItem | false)[] {
   if (by === me.value) return [];
   return [
-    { icon: 'flag', name: t.report, act: () => report({ conversation_id, ...what }, Boolean(page_of)) },
+    {
+      icon: 'flag',
+      name: t.report,
+      act: () =>
+        report(
+          { conversation_id: thread ?? conversation_id, seq },
+          { author: by, inTribe: !page_of, hasEarlier: Boolean(thread) },
+        ),
+    },
     Boolean(page_of) &&
-      !what.place_id && { icon: 'flag', name: strings.reportPage, act: () => report({ conversation_id }, true) },
+      !thread && {
+        icon: 'flag',
+        name: strings.reportPage,
+        act: () => report({ conversation_id }, { author: page_of }),
+      },
     Boolean(by) && {
       icon: 'block',
       name: strings.blockThem(authorOf({ by })),
@@ -271,70 +283,6 @@ export function shareMenu(
     ],
     readers?.kind !== 'PUBLIC' && <p class="small soft share-note">{strings.onlyItsReaders}</p>,
     back,
-  );
-}
-
-type Reason = Exclude<CaseReportReason, 'REASON_UNSPECIFIED'>;
-
-/**
- * report opens the report form. If `above` is set, the form explains that the report goes to the operator
- * instead of the moderators.
- */
-export const report = (what: Omit<SendReportRequest, 'request_id'>, above?: boolean) =>
-  openSheet(() => <Report what={what} above={above} />);
-
-function Report({ what, above }: { what: Omit<SendReportRequest, 'request_id'>; above?: boolean }) {
-  const [reason, text] = [useSignal<Reason | undefined>(undefined), useSignal('')];
-  const submit = (e: Event) => {
-    e.preventDefault();
-    closeSheet();
-    enqueue('Reports.Send', { ...what, reason: reason.value, text: text.value.trim() }).then(() => {
-      lastError.value = strings.reported;
-    }, withoutToast);
-  };
-  return (
-    <Sheet title={above ? t.report : strings.reportTitle}>
-      <form class="form fixed reporting" onSubmit={submit}>
-        <p class="small soft prosaic">
-          {above
-            ? strings.reportAboveSays
-            : `${what.user_id ? strings.reportMemberSays(authorOf({ by: what.user_id })) : strings.reportSays} ${strings.alsoOperator}`}
-        </p>
-        <ul class="rows scroll">
-          {(Object.keys(strings.reasons) as Reason[])
-            .filter((r) => !above || r !== 'RULES')
-            .map((r) => (
-              <Radio
-                key={r}
-                group="reason"
-                name={strings.reasons[r]}
-                on={reason.value === r}
-                choose={() => {
-                  reason.value = r;
-                }}
-              />
-            ))}
-        </ul>
-        <label class="field tall">
-          <textarea
-            rows={2}
-            maxLength={1024}
-            dir="auto"
-            placeholder={strings.reportMore}
-            aria-label={strings.reportMore}
-            value={text.value}
-            onInput={(e) => {
-              text.value = e.currentTarget.value;
-            }}
-          />
-        </label>
-        <footer class="ends">
-          <button class="button main" disabled={!reason.value}>
-            {t.report}
-          </button>
-        </footer>
-      </form>
-    </Sheet>
   );
 }
 

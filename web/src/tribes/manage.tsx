@@ -1,14 +1,15 @@
-// A tribe's secondary tabs, such as members, chats, reports and settings, and their actions.
+// A tribe's secondary tabs, such as members, chats and settings, and their actions.
 
 import { useEffect } from 'preact/hooks';
 import { call } from '../api/socket.ts';
-import type { ReportCaseItem, TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
+import type { TribeGroupCard, TribeRecordItem } from '../api/types.gen.ts';
 import { openSoon } from '../dialogs/direct.ts';
 import { openMissed } from '../catchup/entry.ts';
 import { muteItem } from '../dialogs/menu.ts';
 import { Hide } from '../groups/modes.tsx';
 import { usePages } from '../groups/pagination.ts';
 import { GroupAvatar, PersonAvatar } from '../ui/avatar.tsx';
+import { report } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { openMenu } from '../ui/menu.tsx';
@@ -20,11 +21,10 @@ import { enqueue } from '../store/outbox.ts';
 import { dialog, me } from '../store/state.ts';
 import { formatShortTime, formatDateTime, t } from '../i18n/all.ts';
 import { TribeIntro, TribeRules } from './about.tsx';
-import { promptText, copyLink, withoutToast, report, sanctions, type MenuAnchor } from './actions.tsx';
+import { promptText, copyLink, withoutToast, type MenuAnchor } from './actions.tsx';
 import { activity } from './activity.ts';
-import { usePagedQuery } from './queries.ts';
-import { keepFocus, EmptyState } from './common.tsx';
-import { authorOf, AuthorName } from './post.tsx';
+import { EmptyState } from './common.tsx';
+import { authorOf } from './post.tsx';
 import type { TribeInfo, Tab } from './tribe.tsx';
 import { strings } from './strings.ts';
 
@@ -39,19 +39,14 @@ export function TribeTab({ part, ...props }: Props & { part: Tab }) {
     about: About,
     members: Members,
     chats: Chats,
-    reports: Reports,
     records: Records,
     settings: Settings,
   }[part];
   const { conversation_id } = props.tribe;
-  // Opening the Reports or Members tab marks its notice as seen, so the next report or join request
-  // triggers a new notification.
-  const waits = activity.value.some(
-    (n) =>
-      n.unread &&
-      n.conversation_id === conversation_id &&
-      n.why === ({ reports: 'REPORTED', members: 'ASKED_TO_JOIN' } as Partial<Record<Tab, string>>)[part],
-  );
+  // Opening the Members tab marks its notice as seen, so the next join request triggers a new notification.
+  const waits =
+    part === 'members' &&
+    activity.value.some((n) => n.unread && n.conversation_id === conversation_id && n.why === 'ASKED_TO_JOIN');
   useEffect(() => {
     if (waits) void activity.does('Notices.MarkSeen', { conversation_id }).catch(() => {});
   }, [waits]);
@@ -121,7 +116,7 @@ export function tribeMenu(at: MenuAnchor, back: HTMLElement, tribe: TribeInfo) {
   );
 }
 
-export const reportTribe = ({ conversation_id }: TribeInfo) => report({ conversation_id }, true);
+export const reportTribe = ({ conversation_id }: TribeInfo) => report({ conversation_id });
 
 const leave = ({ conversation_id }: TribeInfo) =>
   confirm(strings.leaveAsk, strings.leaveSays, strings.leave, () => {
@@ -214,138 +209,6 @@ function Chats({ tribe, renew }: Props) {
         })}
       </ul>
     </>
-  );
-}
-
-/** Reports lists the open cases, oldest first. */
-function Reports({ tribe, renew }: Props) {
-  const { conversation_id } = tribe;
-  const { list, again, more } = usePagedQuery(
-    (cursor) => call('Reports.List', { conversation_id, cursor }),
-    (page) => page.cases,
-    (event) => event.type === 'ReportsChanged' && event.conversation === conversation_id,
-    (one) => one.id,
-  );
-  if (!list) return null;
-  const {
-    items: cases,
-    page: { open = 0 },
-  } = list;
-  if (!cases.length) return <EmptyState icon="verified" title={strings.noReports} says={strings.noReportsSays} />;
-  const goOnAt = (i: number) => () =>
-    [`.case:nth-of-type(${i + 1})`, '.case:last-of-type', '.clan h1'].forEach(keepFocus);
-  return (
-    <>
-      {cases.map((c, i) => (
-        <Case key={c.id} tribe={tribe} one={c} decided={() => Promise.all([again(), renew()]).then(goOnAt(i))} />
-      ))}
-      {open > cases.length && (
-        <button class="button" onClick={() => void more().then(goOnAt(cases.length))}>
-          {strings.moreReports(open - cases.length)}
-        </button>
-      )}
-    </>
-  );
-}
-
-function Case({
-  tribe: { conversation_id, rights },
-  one: { id: case_id, about = {}, content, reports = [] },
-  decided,
-}: {
-  tribe: TribeInfo;
-  one: ReportCaseItem;
-  decided: () => Promise<unknown>;
-}) {
-  const { kind = 'POST', accused, at = 0 } = about;
-  const decide = (remove: boolean, reason?: string) =>
-    enqueue('Reports.Decide', { conversation_id, case_id, remove, reason }).then(decided);
-  const remove = () =>
-    promptText({
-      title: strings.removeIt,
-      says: strings.removeSays,
-      field: strings.reason,
-      most: 500,
-      action: t.remove,
-      done: (reason) => decide(true, reason),
-    });
-  const escalate = () =>
-    confirm(
-      strings.escalateAsk,
-      strings.escalateSays,
-      strings.escalate,
-      () => void enqueue('Reports.Decide', { conversation_id, case_id, escalate: true }).then(decided, withoutToast),
-    );
-  const where =
-    kind === 'POST' || kind === 'ALBUM_ITEM'
-      ? toTribe(conversation_id, about.seq!)
-      : kind === 'COMMENT'
-        ? toTribe(conversation_id, about.post!)
-        : kind === 'MESSAGE'
-          ? toChat(about.place_id!, about.seq)
-          : undefined;
-  return (
-    <article class="card case" tabIndex={-1} aria-label={strings.caseOf(authorOf({ by: accused }))}>
-      <header>
-        <PersonAvatar id={accused ?? ''} size={36} />
-        <div class="grow">
-          <p class="author">
-            <AuthorName by={accused} />
-          </p>
-          <p class="small faint">
-            {strings.kinds[kind]} · {strings.reportedBy(about.reporters ?? 1)} · <time>{formatShortTime(at)}</time>
-          </p>
-        </div>
-        {where && (
-          <a class="further" href={where}>
-            {strings.inContext}
-          </a>
-        )}
-      </header>
-      {content ? (
-        <Lazy
-          load={() => import('./evidence.tsx')}
-          what="Evidence"
-          props={{ content, conversation: conversation_id, by: accused, at }}
-        />
-      ) : (
-        about.forwarded && <p class="small soft">{strings.forwardGone}</p>
-      )}
-      <ul class="grounds">
-        {reports.map((r, i) => (
-          <li key={i}>
-            <span class="chip warn">
-              {strings.reasons[r.reason as keyof typeof strings.reasons] ?? strings.reasons.OTHER}
-            </span>
-            {r.text && <span class="small soft prosaic">{r.text}</span>}
-          </li>
-        ))}
-      </ul>
-      {about.for_operator && <p class="small soft">{strings.operatorHasIt}</p>}
-      <p class="acts">
-        {kind !== 'PERSON' && (
-          <button class="button bad" aria-haspopup="dialog" onClick={remove}>
-            {strings.removeIt}
-          </button>
-        )}
-        <button class="button" onClick={() => void decide(false).catch(withoutToast)}>
-          {kind === 'PERSON' ? strings.closeCase : strings.dismiss}
-        </button>
-        {!about.for_operator && (
-          <button class="button" aria-haspopup="dialog" onClick={escalate}>
-            {strings.escalate}
-          </button>
-        )}
-        <span class="grow" />
-        <span class="acts">
-          {sanctions(conversation_id, accused, rights, kind === 'PERSON').map((s) => (
-            <button key={s.name} class="button hushed" aria-haspopup="dialog" onClick={s.act}>
-              {s.name}
-            </button>
-          ))}
-        </span>
-      </p>
-    </article>
   );
 }
 

@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks';
 import { chatMenu, markUnread } from '../dialogs/menu.ts';
 import { memberCountLabel } from '../groups/presence.ts';
 import { PersonAvatar } from '../ui/avatar.tsx';
+import { report } from '../cases/open.ts';
 import { Icon } from '../ui/icons.tsx';
 import { Lazy } from '../ui/lazy.tsx';
 import { UserBadge } from '../ui/badge.tsx';
@@ -93,9 +94,7 @@ export function Page({ of, seq, tag, up }: { of: string; seq?: number; tag?: str
               class="icon"
               aria-label={strings.reportPage}
               aria-haspopup="dialog"
-              onClick={() =>
-                void import('./actions.tsx').then((m) => m.report({ conversation_id: conversation }, true))
-              }
+              onClick={() => report({ conversation_id: conversation }, { author: of })}
             >
               <Icon name="flag" />
             </button>

@@ -41,7 +41,7 @@ async function ask(conversation_id: number): Promise<TribeInfo> {
     call('Groups.Get', where).catch(() => undefined), // Fails for non-members who aren't allowed to join.
     role && call('Tribes.Groups', where).catch(() => undefined),
     rights.includes('DELETE_MESSAGES')
-      ? call('Reports.List', { ...where, limit: 1 }).catch(() => undefined)
+      ? call('Cases.List', { tribe_id: conversation_id }).catch(() => undefined)
       : undefined,
   ]);
   return {
@@ -49,7 +49,7 @@ async function ask(conversation_id: number): Promise<TribeInfo> {
     conversation_id,
     rights,
     groups: under?.groups ?? [],
-    reports: cases?.open,
+    reports: cases?.cases?.length,
     requests: group?.requests,
     requested: group?.requested,
   };
@@ -83,7 +83,8 @@ export function Tribe({ conversation, part, tag }: { conversation: number; part:
   useEffect(() => () => keepFocus(`.frame.tribes main [href="${toTribe(conversation)}"]`), []);
   if (!tribe) return <TribeUnavailable conversation={conversation} seq={seq} refused={tribe === null} />;
   const parts = partsOf(tribe);
-  const at = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
+  const tab = parts.find(([name]) => name === beneath.current.part)?.[0] ?? '';
+  const at = tab === 'reports' ? '' : tab; // The queue has its own route and screen.
   const top = (
     <>
       <Header tribe={tribe} renew={renew} />
@@ -205,10 +206,10 @@ function TribeUnavailable({ conversation, seq, refused }: { conversation: number
   );
 }
 
-export type Tab = 'events' | 'about' | 'members' | 'chats' | 'reports' | 'records' | 'settings';
+export type Tab = 'events' | 'about' | 'members' | 'chats' | 'records' | 'settings';
 
 function partsOf({ role, rights, reports, requests, visibility }: TribeInfo) {
-  const all: [Tab | 'albums' | '', IconName, unknown, number?][] = [
+  const all: [Tab | 'albums' | 'reports' | '', IconName, unknown, number?][] = [
     ['', 'write', true],
     ['events', 'event', true],
     ['albums', 'photo', role || visibility === 'PUBLIC'],

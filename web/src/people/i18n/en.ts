@@ -122,12 +122,6 @@ export const en = {
     FAKE: 'Warning: this user is impersonating someone else.',
   },
 
-  reportAge: 'Report as underage',
-  reportAgeSays: (name: string) =>
-    `The server admin will review your report. If ${name} is underage, the account will be deleted. ${name} won’t know who reported it.`,
-  howYouKnow: 'How do you know?',
-  report: 'Report',
-  ageReported: 'Thank you. Your report was sent to the server admin.',
 
   ownName: (name: string) => `Profile name: ${name}`,
   leaveTheirs: (n: number) =>

@@ -104,12 +104,6 @@ export const zh: Strings = {
     FAKE: '警告：该用户冒充他人。',
   },
 
-  reportAge: '举报年龄不符',
-  reportAgeSays: (name: string) =>
-    `服务器的管理员会阅读并核实。如果${name}年龄过小，账号将被删除。${name}不会知道是谁举报的。`,
-  howYouKnow: '你是怎么知道的？',
-  report: '举报',
-  ageReported: '谢谢。服务器的管理员已收到你的举报。',
 
   ownName: (name) => `昵称：${name}`,
   leaveTheirs: (n) => `同时退出对方把你加入的 ${n} 个群组`,

@@ -1,5 +1,4 @@
-// Extracts all text, URLs and contact details from a message, including any that its bubble hides. The
-// console also uses this module.
+// Extracts all text, URLs and contact details from a message, including any that its bubble hides.
 
 import type { Content } from '../api/types.gen.ts';
 import { captionOf, itemsOf, linkOf } from '../files/content.ts';
