@@ -50,6 +50,7 @@ import (
 	"kith/actors/feature/reactions"
 	"kith/actors/feature/receipts"
 	"kith/actors/feature/reminders"
+	"kith/actors/feature/reports"
 	"kith/actors/feature/rooms"
 	"kith/actors/feature/sanctions"
 	"kith/actors/feature/saved"
@@ -86,6 +87,7 @@ var All = []entity.Feature{
 	channels.Feature,
 	pages.Feature,
 	tribes.Feature,
+	reports.Feature,
 	messages.Feature,
 	keys.Feature,
 	encryption.Feature,
